@@ -55,5 +55,17 @@ TEST(LocalMembersTest, FindsTheProcessThatWritesALog) {
   EXPECT_FALSE(self.has_own_network);
 }
 
+// The files of a process that has ended can be opened, but not read. The same
+// holds for a folder.
+TEST(LocalMembersTest, SkipsAProcessThatEndsMeanwhile) {
+  const std::filesystem::path proc =
+      std::filesystem::path(testing::TempDir()) / "proc";
+  std::filesystem::create_directories(proc / "7/fdinfo/3");
+  std::filesystem::create_directories(proc / "7/fd");
+  std::filesystem::create_symlink("/0000000000000000-0000000000000000.wal",
+                                  proc / "7/fd/3");
+  EXPECT_THAT(FindLocalMembers(proc).members, IsEmpty());
+}
+
 }  // namespace
 }  // namespace rafthttpctl

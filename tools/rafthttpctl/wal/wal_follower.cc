@@ -79,6 +79,11 @@ absl::StatusOr<std::string> LogFolderOf(const std::string& path) {
                    "such as /var/lib/etcd, or its member/wal"));
 }
 
+bool IsFolder(const std::string& path) {
+  std::error_code error;
+  return fs::is_directory(path, error);
+}
+
 }  // namespace
 
 struct WalFollower::Segment {
@@ -107,7 +112,7 @@ struct WalFollower::Segment {
 
 WalFollower::WalFollower(std::string path, bool is_final)
     : path_(std::move(path)),
-      is_folder_(fs::is_directory(path_)),
+      is_folder_(IsFolder(path_)),
       is_final_(is_final),
       next_read_bytes_(kFirstReadBytes) {}
 
