@@ -116,7 +116,7 @@ TEST_F(PageTest, TotalsNeedNoTimes) {
              .filter((section) => section.hidden).map(({id}) => id);)");
   EXPECT_THAT(result, ElementsAre("over-time", "one-second"));
   EXPECT_THAT(dom_, HasSubstr("These records have no time"));
-  EXPECT_THAT(dom_, HasSubstr("<dd>/a/b: 1 entries</dd>"));
+  EXPECT_THAT(dom_, HasSubstr("<dd>/a/b: 1 entry, 2 KiB</dd>"));
   EXPECT_THAT(dom_, HasSubstr(">2 KiB</td>"));
   EXPECT_THAT(dom_, Not(HasSubstr("per second, at the end</th>")));
 }

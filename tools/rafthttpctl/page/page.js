@@ -418,7 +418,7 @@ function drawAnswers() {
   const answers = [
     ['Who leads?', summary.leader ? `${nameOf(summary.leader)}, in term ${summary.term}` : 'nobody was seen'],
     ['Which member is slow?', slowMembers(), isSlow],
-    ['Who writes most?', key ? `${key.meaning || key.prefix}: ${number(key.entries)} entries, ${bytes(key.bytes)}${key.writers ? `, by ${key.writers[0].name}` : ''}` : 'nobody'],
+    ['Who writes most?', key ? `${key.meaning || key.prefix}: ${number(key.entries)} ${Number(key.entries) === 1 ? 'entry' : 'entries'}, ${bytes(key.bytes)}${key.writers ? `, by ${key.writers[0].name}` : ''}` : 'nobody'],
     ['Was there an election?', last ? `${elections.length}, the last at ${timeOf(last)}: ${withNames(last.reason)}` : 'no', last],
   ];
   for (const alarm of summary.alarms || []) {
