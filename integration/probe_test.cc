@@ -60,6 +60,7 @@ class Replication {
     EXPECT_FALSE(IsEvent(record, "dropped")) << record;
     const std::string type = record.value("type", "");
     absl::MutexLock lock(&mutex_);
+    if (IsEvent(record, "member_started")) ++starts_;
     if (type == "MsgApp") {
       for (const json& entry : record["entries"]) {
         appended_[record["to"]].insert(IndexOf(entry));
@@ -80,11 +81,26 @@ class Replication {
     return mutex_.AwaitWithTimeout(absl::Condition(&is_answered), kPatience);
   }
 
-  // Returns which entries of a member's log nobody sent or received, from the
-  // first one that was seen.
+  // Waits until the tails have followed this number of restarts.
+  bool AwaitStarts(int starts) {
+    const auto has_started = [&] { return starts_ >= starts; };
+    absl::MutexLock lock(&mutex_);
+    return mutex_.AwaitWithTimeout(absl::Condition(&has_started), kPatience);
+  }
+
+  // Waits for all entries of a member's log, from the first one that was seen.
+  // Returns those that nobody sent or received.
+  std::vector<uint64_t> AwaitAll(const std::string& member,
+                                 const std::vector<uint64_t>& log) {
+    const auto has_all = [&] { return Missing(member, log).empty(); };
+    absl::MutexLock lock(&mutex_);
+    mutex_.AwaitWithTimeout(absl::Condition(&has_all), kPatience);
+    return Missing(member, log);
+  }
+
+ private:
   std::vector<uint64_t> Missing(const std::string& member,
                                 const std::vector<uint64_t>& log) {
-    absl::MutexLock lock(&mutex_);
     const std::set<uint64_t>& appended = appended_[member];
     std::vector<uint64_t> missing;
     for (const uint64_t index : log) {
@@ -97,8 +113,8 @@ class Replication {
     return missing;
   }
 
- private:
   absl::Mutex mutex_;
+  int starts_ = 0;
   // By member.
   std::map<std::string, std::set<uint64_t>> appended_;
   std::map<std::string, std::set<uint64_t>> led_;
@@ -130,6 +146,7 @@ TEST_P(ProbeTest, ShowsEachAppendAndItsAnswerThroughTwoLeaderKills) {
     Leader();
     PutMany(100);
     EXPECT_TRUE(cluster().Restart(leader).ok());
+    EXPECT_TRUE(replication.AwaitStarts(kill + 1));
     PutMany(100);
   }
   std::map<std::string, std::vector<uint64_t>> logs;
@@ -147,14 +164,49 @@ TEST_P(ProbeTest, ShowsEachAppendAndItsAnswerThroughTwoLeaderKills) {
     EXPECT_GT(log.size(), 500);
     EXPECT_TRUE(replication.AwaitAnswer(IdOf(i), log.back())) << log.back();
   }
+  for (const auto& [member, log] : logs) {
+    EXPECT_THAT(replication.AwaitAll(member, log), IsEmpty()) << member;
+  }
   for (size_t i = 0; i < tails.size(); ++i) {
     tails[i]->Signal(SIGINT);
     readers[i].join();
     EXPECT_EQ(tails[i]->ExitCode(kPatience), 0) << tails[i]->Errors();
   }
-  for (const auto& [member, log] : logs) {
-    EXPECT_THAT(replication.Missing(member, log), IsEmpty()) << member;
+}
+
+// Most appends do not name their receiver; only their connection shows it.
+TEST_P(ProbeTest, NamesReceiversAfterTheirConnectionsHaveEnded) {
+  StartTlsCluster(3);
+  ASSERT_FALSE(HasFatalFailure());
+  PutMany(10);
+  const size_t leader = Leader();
+  const auto tail = Follow(leader);
+  if (!IsPossible()) GTEST_SKIP() << reason();
+  tail->Signal(SIGSTOP);
+  PutMany(100);
+  cluster().Kill(leader);
+  tail->Signal(SIGCONT);
+  // A follower can only answer an append that was sent to it.
+  std::map<std::string, std::set<uint64_t>> sent;
+  int answers = 0;
+  std::vector<json> records;
+  while (const auto record = ReadRecord(*tail, kPatience)) {
+    if (IsEvent(*record, "member_stopped")) break;
+    records.push_back(*record);
+    if (record->value("type", "") != "MsgApp") continue;
+    for (const json& entry : (*record)["entries"]) {
+      sent[(*record)["to"]].insert(IndexOf(entry));
+    }
   }
+  for (const json& record : records) {
+    if (record.value("type", "") != "MsgAppResp") continue;
+    const std::set<uint64_t>& indexes = sent[record["from"]];
+    ASSERT_FALSE(indexes.empty()) << record;
+    if (IndexOf(record) < *indexes.begin()) continue;
+    ++answers;
+    EXPECT_TRUE(indexes.contains(IndexOf(record))) << record;
+  }
+  EXPECT_GT(answers, 0);
 }
 
 TEST_P(ProbeTest, AKilledTailLeavesNoTrace) {

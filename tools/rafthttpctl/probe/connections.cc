@@ -127,7 +127,8 @@ bool AnyDescriptor(const fs::path& process, const Visit& visit) {
 
 }  // namespace
 
-std::map<uint32_t, TcpConnection> ConnectionsOf(int pid) {
+std::map<uint32_t, TcpConnection> ConnectionsOf(
+    int pid, const std::set<uint16_t>& ports) {
   std::map<uint32_t, TcpConnection> connections;
   const auto process = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
   if (process < 0) return connections;
@@ -139,7 +140,10 @@ std::map<uint32_t, TcpConnection> ConnectionsOf(int pid) {
     if (socket < 0) return false;
     const auto connection = ConnectionOf(socket);
     close(socket);
-    if (connection) connections[number] = *connection;
+    if (connection && (ports.contains(connection->local.port) ||
+                       ports.contains(connection->remote.port))) {
+      connections[number] = *connection;
+    }
     return false;
   });
   close(process);
@@ -163,7 +167,7 @@ std::string RemotePlace(int pid, const TcpConnection& connection) {
       return absl::StrCat("PID ", process->path().filename().string());
     }
   }
-  return remote.address;
+  return "";
 }
 
 }  // namespace rafthttpctl

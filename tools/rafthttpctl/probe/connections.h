@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 namespace rafthttpctl {
@@ -18,11 +19,14 @@ struct TcpConnection {
   End remote;
 };
 
-// Returns the TCP connections of a process, by descriptor.
-std::map<uint32_t, TcpConnection> ConnectionsOf(int pid);
+// Returns the TCP connections of a process that have one of `ports` at either
+// end, by descriptor.
+std::map<uint32_t, TcpConnection> ConnectionsOf(
+    int pid, const std::set<uint16_t>& ports);
 
 // Returns a name for the host at the other end of a connection of `pid`. If
 // that is this host, several members may run here, so it names the process.
+// The name is empty if that process is not found.
 std::string RemotePlace(int pid, const TcpConnection& connection);
 
 }  // namespace rafthttpctl

@@ -216,6 +216,8 @@ bool Conversation::OnResponse(Flow& flow) {
     BeginStream(flow, asked_);
     return true;
   }
+  // Probably a stream whose request we have missed. Join finds its kind.
+  if (head.framing.kind == kChunked.kind) return false;
   flow.content = Content::kOther;
   flow.body.emplace(head.framing, http1::Limits());
   flow.state = flow.body->is_done() ? Flow::kHead : Flow::kBody;

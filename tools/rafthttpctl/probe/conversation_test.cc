@@ -110,6 +110,13 @@ TEST_F(ConversationTest, JoinsInTheMiddle) {
               ElementsAre("received msgapp 3 9", "received msgapp 3 10"));
 }
 
+TEST_F(ConversationTest, JoinsBetweenARequestAndItsResponse) {
+  Add(Conversation::kSent,
+      "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
+  Add(Conversation::kSent, Chunk(Append(8)));
+  EXPECT_THAT(seen_, ElementsAre("sent msgapp 3 8"));
+}
+
 // A busy member writes whenever its buffer is full.
 TEST_F(ConversationTest, JoinsABurstThatIsCutAnywhere) {
   std::string burst(1, codec::kLinkHeartbeatFrame);

@@ -135,9 +135,10 @@ bool BeginsLikeGo(absl::string_view code, int machine) {
          absl::StartsWith(code, "\x4c\x8d\xa4\x24");
 }
 
-// Adds the returns in `code`, which begins at function.begin. Returns false if
-// an instruction cannot be read.
-bool FindReturns(absl::string_view code, int machine, GoFunction& function) {
+// Finds the places in `code`, which lies at `offset` in the file. Returns false
+// if an instruction cannot be read.
+bool FindPlaces(absl::string_view code, uint64_t offset, int machine,
+                GoFunction& function) {
   csh engine;
   const cs_err error =
       machine == EM_AARCH64
@@ -151,17 +152,21 @@ bool FindReturns(absl::string_view code, int machine, GoFunction& function) {
   cs_insn* const instruction = cs_malloc(engine);
   const uint8_t* at = reinterpret_cast<const uint8_t*>(code.data());
   size_t left = code.size();
-  uint64_t offset = function.begin;
   while (left > 0) {
     const uint64_t place = offset;
     if (!cs_disasm_iter(engine, &at, &left, &offset, instruction)) break;
+    // The check of the stack ends with the first jump.
+    if (function.begin == 0 &&
+        cs_insn_group(engine, instruction, CS_GRP_JUMP)) {
+      function.begin = offset;
+    }
     if (cs_insn_group(engine, instruction, CS_GRP_RET)) {
       function.returns.push_back(place);
     }
   }
   cs_free(instruction, 1);
   cs_close(&engine);
-  return left == 0 && !function.returns.empty();
+  return left == 0 && function.begin != 0 && !function.returns.empty();
 }
 
 }  // namespace
@@ -203,12 +208,12 @@ absl::StatusOr<std::map<std::string, GoFunction>> FindGoFunctions(
     if (names.count(name) == 0) continue;
     const auto begin = file.OffsetOf(*text + *entry);
     GoFunction function;
-    function.begin = begin.value_or(0);
     const absl::string_view code =
         begin && *next > *entry && *begin < file.bytes().size()
             ? file.bytes().substr(*begin, *next - *entry)
             : "";
-    if (!BeginsLikeGo(code, machine) || !FindReturns(code, machine, function)) {
+    if (!BeginsLikeGo(code, machine) ||
+        !FindPlaces(code, *begin, machine, function)) {
       return absl::UnimplementedError(
           absl::StrCat("the code of ", name, " is not as expected"));
     }

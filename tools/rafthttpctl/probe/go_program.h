@@ -13,7 +13,9 @@ namespace rafthttpctl {
 
 // A function in a program's file.
 struct GoFunction {
-  // Offsets in the file: the first instruction, and each return.
+  // Offsets in the file: the first instruction after the check of the stack,
+  // and each return. The check can run twice in one call, because Go restarts
+  // a function after it has enlarged the stack or has run another goroutine.
   uint64_t begin = 0;
   std::vector<uint64_t> returns;
 };

@@ -85,8 +85,6 @@ class KernelProbe final : public Probe {
       return true;
     };
     bool is_attached = attach("OnClose", functions->at(kClose).begin);
-    // From now on, the probe notices when one of these is closed.
-    AddOpen(peer_ports);
     // The returns come first: a Read that has begun already is ignored.
     for (const uint64_t offset : functions->at(read).returns) {
       is_attached = is_attached && attach("OnReadReturn", offset);
@@ -96,6 +94,8 @@ class KernelProbe final : public Probe {
         attach(has_tls ? "OnTlsRead" : "OnRead", functions->at(read).begin) &&
         attach(has_tls ? "OnTlsWrite" : "OnWrite", functions->at(write).begin);
     if (!is_attached) return KernelError("cannot attach the probe", errno);
+    // This comes last: the probe sees the request of each later connection.
+    AddOpen(peer_ports);
     return absl::OkStatus();
   }
 
@@ -109,11 +109,8 @@ class KernelProbe final : public Probe {
   void AddOpen(const std::set<uint16_t>& peer_ports) {
     const int map = bpf_object__find_map_fd_by_name(object_, "descriptors");
     const uint32_t yes = 1;
-    for (const auto& [descriptor, connection] : ConnectionsOf(pid_)) {
-      if (peer_ports.count(connection.local.port) == 0 &&
-          peer_ports.count(connection.remote.port) == 0) {
-        continue;
-      }
+    for (const auto& [descriptor, connection] :
+         ConnectionsOf(pid_, peer_ports)) {
       bpf_map_update_elem(map, &descriptor, &yes, BPF_ANY);
     }
   }

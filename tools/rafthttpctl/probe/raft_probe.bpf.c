@@ -150,9 +150,7 @@ static __always_inline struct ProbeConnection* Know(__u64 address) {
   if (known) return known;
   const __s32 descriptor = DescriptorOf(address);
   if (descriptor < 0) return 0;
-  const struct ProbeConnection connection = {
-      .is_raft = bpf_map_lookup_elem(&descriptors, &descriptor) != 0,
-      .descriptor = descriptor};
+  const struct ProbeConnection connection = {.descriptor = descriptor};
   bpf_map_update_elem(&connections, &address, &connection, BPF_NOEXIST);
   return bpf_map_lookup_elem(&connections, &address);
 }
@@ -178,6 +176,11 @@ static __always_inline struct ProbeConnection* Below(__u64* address) {
 // request for /raft.
 static __always_inline int IsRaft(struct ProbeConnection* known, __u64 data) {
   if (known->is_raft) return 1;
+  const __s32 descriptor = known->descriptor;
+  if (bpf_map_lookup_elem(&descriptors, &descriptor)) {
+    known->is_raft = 1;
+    return 1;
+  }
   // "GET /raft" and "POST /raft" are longer than a word.
   const __u64 begin = ReadWord(data);
   known->is_raft =

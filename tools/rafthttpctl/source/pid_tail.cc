@@ -35,6 +35,13 @@ absl::Time StartOfClock() {
   return absl::Now() - absl::DurationFromTimespec(since_start);
 }
 
+// Whether a member may send this message in the name of another one.
+bool IsForwarded(const raftpb::Message& message) {
+  return message.type() == raftpb::MsgProp ||
+         message.type() == raftpb::MsgReadIndex ||
+         message.type() == raftpb::MsgTransferLeader;
+}
+
 }  // namespace
 
 struct PidTail::Waiting {
@@ -70,36 +77,43 @@ class PidTail::Talk final : public Conversation::Sink {
     PrintKnown();
   }
 
+  // Prints the waiting messages whose sender and receiver are known by now.
+  void PrintKnown() { PrintAllBut(kWaitingMax); }
+  // Prints all of them, because no more can be learned.
+  void Finish() { PrintAllBut(0); }
+
  private:
   void Learn(const Waiting& known) {
     const bool is_sent = known.direction == Conversation::kSent;
     const MemberId from(known.message.from());
     const MemberId to(known.message.to());
-    if (from.is_zero() || to.is_zero()) return;
-    // Its sender is the member that shall lead, whoever sends it.
-    if (known.message.type() == raftpb::MsgTransferLeader) return;
+    if (from.is_zero() || to.is_zero() || IsForwarded(known.message)) return;
     tail_.self_ = is_sent ? from : to;
-    tail_.members_[place_] = is_sent ? to : from;
+    other_ = is_sent ? to : from;
+    if (place_.empty() || !conversation_.ends().remote.is_zero()) return;
+    MemberId& there = tail_.members_.try_emplace(place_, other_).first->second;
+    if (there != other_) there = MemberId();
   }
 
-  void PrintKnown() {
-    const MemberId self =
-        tail_.self_.is_zero() ? conversation_.ends().local : tail_.self_;
+  // Returns the member at the other end; zero if it is not known.
+  MemberId Other() const {
+    if (!other_.is_zero()) return other_;
     const auto found = tail_.members_.find(place_);
-    const MemberId other = found == tail_.members_.end()
-                               ? conversation_.ends().remote
-                               : found->second;
+    return found == tail_.members_.end() ? MemberId() : found->second;
+  }
+
+  void PrintAllBut(size_t unknown_max) {
     while (!waiting_.empty()) {
       Waiting& next = waiting_.front();
       const bool is_sent = next.direction == Conversation::kSent;
       if (next.message.from() == 0) {
-        next.message.set_from((is_sent ? self : other).value());
+        next.message.set_from((is_sent ? tail_.self_ : Other()).value());
       }
       if (next.message.to() == 0) {
-        next.message.set_to((is_sent ? other : self).value());
+        next.message.set_to((is_sent ? Other() : tail_.self_).value());
       }
       const bool is_known = next.message.from() != 0 && next.message.to() != 0;
-      if (!is_known && waiting_.size() < kWaitingMax) return;
+      if (!is_known && waiting_.size() <= unknown_max) return;
       tail_.Print(next);
       waiting_.pop_front();
     }
@@ -107,6 +121,7 @@ class PidTail::Talk final : public Conversation::Sink {
 
   PidTail& tail_;
   const std::string place_;  // of the other end
+  MemberId other_;
   Conversation conversation_;
   std::deque<Waiting> waiting_;
 };
@@ -133,6 +148,12 @@ absl::Status PidTail::Attach() {
   auto probe = Probe::Attach(options_.member.pid, peer_ports_, has_tls_, *this);
   if (!probe.ok()) return probe.status();
   probe_ = *std::move(probe);
+  // A connection may be closed before we read its messages, so we look now.
+  const int pid = options_.member.pid;
+  places_.clear();
+  for (const auto& [descriptor, connection] : ConnectionsOf(pid, peer_ports_)) {
+    places_[descriptor] = RemotePlace(pid, connection);
+  }
   return absl::OkStatus();
 }
 
@@ -150,25 +171,23 @@ void PidTail::Stop(absl::AnyInvocable<void(ExitCode)> on_stopped) {
 }
 
 void PidTail::Read() {
-  if (on_stopped_) return on_stopped_(ExitCode::kDone);
+  if (on_stopped_) {
+    for (const auto& [connection, talk] : talks_) talk->Finish();
+    return on_stopped_(ExitCode::kDone);
+  }
   bool is_all = true;
   if (probe_ != nullptr && !is_paused_) {
     clock_start_ = StartOfClock();
     is_all = probe_->Read();
+    for (const auto& [connection, talk] : talks_) talk->PrintKnown();
     ReportLoss();
   }
   read_timer_->Start(is_all ? kReadInterval : absl::ZeroDuration());
 }
 
-std::string PidTail::PlaceOf(uint32_t descriptor) const {
-  const int pid = options_.member.pid;
-  const auto connections = ConnectionsOf(pid);
-  const auto found = connections.find(descriptor);
-  return found == connections.end() ? "" : RemotePlace(pid, found->second);
-}
-
 void PidTail::OnClosed(const ProbeEvent& event) {
-  talks_.erase(event.connection);
+  if (const auto talk = talks_.extract(event.connection))
+    talk.mapped()->Finish();
 }
 
 void PidTail::OnData(const ProbeEvent& event, absl::string_view data) {
@@ -176,7 +195,8 @@ void PidTail::OnData(const ProbeEvent& event, absl::string_view data) {
       clock_start_ + absl::Nanoseconds(static_cast<int64_t>(event.nanoseconds));
   std::unique_ptr<Talk>& talk = talks_[event.connection];
   if (talk == nullptr) {
-    talk = std::make_unique<Talk>(*this, PlaceOf(event.descriptor));
+    talk = std::make_unique<Talk>(*this,
+                                  std::exchange(places_[event.descriptor], ""));
   }
   Conversation& conversation = talk->conversation();
   const uint64_t lost = conversation.lost_bytes();
@@ -214,6 +234,7 @@ void PidTail::CheckProcess() {
     while (!probe_->Read()) {
     }
     probe_.reset();
+    for (const auto& [connection, talk] : talks_) talk->Finish();
     talks_.clear();
     auto event = EventRecord("member_stopped", absl::Now());
     event["member"] = self_.ToHex();

@@ -53,8 +53,6 @@ class PidTail final : public TailSource, private Probe::Sink {
   void OnClosed(const ProbeEvent& event) override;
   void OnData(const ProbeEvent& event, absl::string_view data) override;
 
-  // Returns a name for the host or the process at the other end.
-  std::string PlaceOf(uint32_t descriptor) const;
   void Read();
   // Looks whether the process still runs, or has a successor.
   void CheckProcess();
@@ -73,7 +71,11 @@ class PidTail final : public TailSource, private Probe::Sink {
 
   std::map<uint64_t, std::unique_ptr<Talk>> talks_;  // by connection
   rafthttp::MemberId self_;
-  std::map<std::string, rafthttp::MemberId> members_;  // by place
+  // The host or process at the other end of the connections that were open
+  // before the probe, by descriptor. Later ones name both ends in a request.
+  std::map<uint32_t, std::string> places_;
+  // By place. Zero if several members are there.
+  std::map<std::string, rafthttp::MemberId> members_;
   absl::Time clock_start_;  // the probe counts from there
   absl::Time now_;          // of the event that is being read
   uint64_t lost_bytes_ = 0;
