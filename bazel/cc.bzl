@@ -1,8 +1,12 @@
 """C++ rules with common settings: warnings, checks and common libraries."""
 
 load("@rules_cc//cc:defs.bzl", _binary = "cc_binary", _library = "cc_library", _test = "cc_test")
+load("//bazel:joined.bzl", "joined")
 
 _COPTS = [
+    # We catch the exceptions of std::thread and of the embedder, also in a
+    # workspace that is built with -fno-exceptions.
+    "-fexceptions",
     "-Wall",
     "-Wextra",
     "-Wextra-semi",
@@ -29,9 +33,10 @@ COMMON_DEPS = [
 
 _FEATURES = ["layering_check"]
 
-def cc_library(name, testonly = False, deps = [], **kwargs):
+def cc_library(name, srcs = [], testonly = False, deps = [], **kwargs):
     _library(
         name = name,
+        srcs = joined(name, srcs),
         testonly = testonly,
         copts = _TEST_COPTS if testonly else _COPTS,
         features = _FEATURES,
@@ -39,9 +44,10 @@ def cc_library(name, testonly = False, deps = [], **kwargs):
         **kwargs
     )
 
-def cc_binary(name, testonly = False, deps = [], **kwargs):
+def cc_binary(name, srcs = [], testonly = False, deps = [], **kwargs):
     _binary(
         name = name,
+        srcs = joined(name, srcs),
         testonly = testonly,
         copts = _TEST_COPTS if testonly else _COPTS,
         features = _FEATURES,
@@ -69,7 +75,7 @@ def cc_test(
     _test(
         name = name,
         size = size,
-        srcs = srcs or [name + ".cc"],
+        srcs = joined(name, srcs or [name + ".cc"]),
         copts = _TEST_COPTS,
         features = _FEATURES,
         deps = COMMON_DEPS + deps + ([main] if main else []) + select({

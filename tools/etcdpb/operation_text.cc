@@ -19,7 +19,7 @@ using Json = ::nlohmann::ordered_json;
 
 // Limits that keep a line readable for people.
 constexpr size_t kItemsMax = 16;
-constexpr size_t kDepthMax = 8;
+constexpr size_t kPrintedDepthMax = 8;
 constexpr size_t kLineBytesMax = 4096;
 
 bool EndsWithBase64(const std::string& name) {
@@ -112,7 +112,7 @@ class Line {
   }
 
   void Txn(const Json& op, size_t depth) {
-    if (depth >= kDepthMax) return Add(" …");
+    if (depth >= kPrintedDepthMax) return Add(" …");
     const Json* compares = FieldOf(op, "compare");
     if (compares != nullptr && !compares->empty()) {
       Add(" if");

@@ -33,7 +33,6 @@ constexpr uint32_t kMagic = 0xed0cdaed;
 constexpr uint16_t kBranch = 1;
 constexpr uint16_t kLeaf = 2;
 constexpr size_t kPageHeadBytes = 16;
-constexpr size_t kElementBytes = 16;
 constexpr size_t kBucketHeadBytes = 16;
 constexpr uint64_t kMetaPages = 2;
 // The meta page itself may be cut.

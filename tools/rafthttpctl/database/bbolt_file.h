@@ -12,6 +12,9 @@
 
 namespace rafthttpctl {
 
+// A page needs this for each key, besides key and value.
+inline constexpr uint64_t kElementBytes = 16;
+
 // A bbolt file, the format of etcd's database. It consists of buckets, and each
 // one maps keys to values. Reading takes no lock, so etcd may use the file.
 class BboltFile {

@@ -30,8 +30,6 @@ constexpr size_t kFoldersMax = 10000;
 constexpr size_t kRowsMax = 50;
 constexpr size_t kWritersMax = 20;
 constexpr size_t kShownWritersMax = 5;
-// A leaf page needs this for each key, besides key and value.
-constexpr uint64_t kElementBytes = 16;
 // A revision: 8 bytes, "_", 8 bytes, and "t" if it deletes the key.
 constexpr size_t kRevisionBytes = 17;
 

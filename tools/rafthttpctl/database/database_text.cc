@@ -20,7 +20,7 @@ using Json = nlohmann::ordered_json;
 
 namespace {
 
-constexpr size_t kRowsMax = 15;
+constexpr size_t kPrintedRowsMax = 15;
 constexpr size_t kWidthMax = 60;
 
 std::string Bytes(const Json& json, const char* name) {
@@ -101,7 +101,7 @@ std::string DatabaseText(const Json& database) {
   std::vector<std::vector<std::string>> rows = {
       {"WHAT", "BYTES", "SHARE", "KEYS", "OF THIS OLD", "WRITTEN BY"}};
   for (const Json& row : database.value("contents", Json::array())) {
-    if (rows.size() > kRowsMax) break;
+    if (rows.size() > kPrintedRowsMax) break;
     const std::string meaning = TextOf(row, "meaning");
     const uint64_t bytes = NumberOf(row, "bytes") + NumberOf(row, "oldBytes");
     rows.push_back(

@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kItemsMax = 2000;
 constexpr size_t kDepthMax = 6;
-constexpr size_t kNamesMax = 8;  // of a prefix
+constexpr size_t kPrefixNamesMax = 8;  // of a prefix
 // Keys may have 1.5 MiB.
 constexpr size_t kKeyBytesMax = 256;
 // A row that covers less than this share of all entries is not shown alone.
@@ -30,7 +30,7 @@ void CountName(const std::string& name, KeySketch::Names& names) {
                    [&](const auto& other) { return other.first == name; });
   if (known != names.end()) {
     ++known->second;
-  } else if (names.size() < kNamesMax) {
+  } else if (names.size() < kPrefixNamesMax) {
     names.emplace_back(name, 1);
   }
 }

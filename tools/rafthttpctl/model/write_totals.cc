@@ -9,7 +9,7 @@
 namespace rafthttpctl {
 namespace {
 
-constexpr size_t kSeriesMax = 1000;
+constexpr size_t kTotalsMax = 1000;
 
 }  // namespace
 
@@ -19,7 +19,7 @@ void WriteTotals::Add(std::string_view key, uint64_t bytes,
   if (parts.resource.empty()) parts.resource = std::string(PrefixesOf(key)[0]);
   auto place = std::tuple(std::move(parts.resource),
                           std::move(parts.name_space), writer);
-  if (totals_.size() >= kSeriesMax && totals_.count(place) == 0) {
+  if (totals_.size() >= kTotalsMax && totals_.count(place) == 0) {
     place = {"(others)", "", ""};
   }
   Total& total = totals_[std::move(place)];

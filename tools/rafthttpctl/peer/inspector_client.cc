@@ -19,8 +19,8 @@
 #include "tools/etcdclient/etcd_error.h"
 #include "tools/etcdpb/terminal_text.h"
 #include "tools/rafthttpctl/diagnostics.h"
-#include "tools/rafthttpctl/view/table.h"
 #include "tools/rafthttpctl/record/record.h"
+#include "tools/rafthttpctl/view/table.h"
 
 namespace rafthttpctl {
 
@@ -34,8 +34,6 @@ using rafthttp::inspect::v1::StatusResponse;
 using rafthttp::inspect::v1::Stream;
 
 namespace {
-
-constexpr size_t kColumnWidthMax = 200;
 
 struct Sums {
   uint64_t written = 0;

@@ -24,9 +24,9 @@
 #include "tools/rafthttpctl/diagnostics.h"
 #include "tools/rafthttpctl/peer/peer_connector.h"
 #include "tools/rafthttpctl/peer/peer_dial.h"
-#include "tools/rafthttpctl/view/table.h"
 #include "tools/rafthttpctl/peer/tls_text.h"
 #include "tools/rafthttpctl/record/record.h"
+#include "tools/rafthttpctl/view/table.h"
 
 namespace rafthttpctl {
 
@@ -34,8 +34,6 @@ using rafthttp::ClusterId;
 using rafthttp::MemberId;
 
 namespace {
-
-constexpr size_t kColumnWidthMax = 200;
 
 absl::StatusOr<MemberListing> ReadListing(
     const rafthttp::http1::Url& url, const rafthttp::http1::Response& answer) {

@@ -14,7 +14,6 @@
 
 namespace rafthttpctl {
 
-using nlohmann::json;
 using rafthttp::ClusterId;
 using rafthttp::MemberId;
 using rafthttp::http1::HttpError;
@@ -41,12 +40,13 @@ absl::Status UnlikeEtcd(const Response& response) {
                                         : absl::DataLossError(text);
 }
 
-absl::StatusOr<json> ReadJson(const Response& response) {
+absl::StatusOr<nlohmann::json> ReadJson(const Response& response) {
   if (response.head.status == 404) {
     return absl::NotFoundError("the peer answered 404");
   }
   if (response.head.status != 200) return UnlikeEtcd(response);
-  json parsed = json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+  nlohmann::json parsed =
+      nlohmann::json::parse(response.body, nullptr, /*allow_exceptions=*/false);
   if (parsed.is_discarded()) {
     return UnlikeEtcd(response);
   }
@@ -58,17 +58,18 @@ absl::Status NotEtcds(absl::string_view what) {
       absl::StrCat("the peer's JSON is not like etcd's: ", what));
 }
 
-std::string TextOf(const json& object, const char* name) {
+std::string TextOf(const nlohmann::json& object, const char* name) {
   const auto found = object.find(name);
   return found != object.end() && found->is_string() ? found->get<std::string>()
                                                      : std::string();
 }
 
-std::vector<std::string> TextsOf(const json& object, const char* name) {
+std::vector<std::string> TextsOf(const nlohmann::json& object,
+                                 const char* name) {
   std::vector<std::string> texts;
   const auto found = object.find(name);
   if (found == object.end() || !found->is_array()) return texts;
-  for (const json& text : *found) {
+  for (const nlohmann::json& text : *found) {
     if (text.is_string()) texts.push_back(text.get<std::string>());
   }
   return texts;
@@ -139,7 +140,7 @@ bool IsFromTlsPort(const Response& response) {
 }  // namespace
 
 absl::StatusOr<PeerMembers> ReadMembers(const Response& response) {
-  const absl::StatusOr<json> parsed = ReadJson(response);
+  const absl::StatusOr<nlohmann::json> parsed = ReadJson(response);
   if (!parsed.ok()) return parsed.status();
   if (!parsed->is_array()) return NotEtcds("no list of members");
   PeerMembers result;
@@ -147,7 +148,7 @@ absl::StatusOr<PeerMembers> ReadMembers(const Response& response) {
   const auto cluster_id = ClusterId::FromHex(cluster.value_or(""));
   if (!cluster_id.ok()) return NotEtcds("no cluster ID");
   result.cluster = *cluster_id;
-  for (const json& element : *parsed) {
+  for (const nlohmann::json& element : *parsed) {
     if (!element.is_object()) return NotEtcds("a member is not an object");
     const auto id = element.find("id");
     // Member IDs are JSON numbers here, and often exceed 2^53.
@@ -168,7 +169,7 @@ absl::StatusOr<PeerMembers> ReadMembers(const Response& response) {
 }
 
 absl::StatusOr<PeerVersion> ReadVersion(const Response& response) {
-  const absl::StatusOr<json> parsed = ReadJson(response);
+  const absl::StatusOr<nlohmann::json> parsed = ReadJson(response);
   if (!parsed.ok()) return parsed.status();
   if (!parsed->is_object()) return NotEtcds("no versions");
   return PeerVersion{.server = TextOf(*parsed, "etcdserver"),
@@ -176,7 +177,7 @@ absl::StatusOr<PeerVersion> ReadVersion(const Response& response) {
 }
 
 absl::StatusOr<PeerProbe> ReadProbe(const Response& response) {
-  const absl::StatusOr<json> parsed = ReadJson(response);
+  const absl::StatusOr<nlohmann::json> parsed = ReadJson(response);
   if (!parsed.ok()) return parsed.status();
   if (!parsed->is_object()) return NotEtcds("no probe");
   const auto ok = parsed->find("OK");

@@ -27,8 +27,6 @@ using rafthttp::tls::Verdict;
 
 namespace {
 
-constexpr absl::Duration kAddressCheckTimeout = absl::Seconds(5);
-
 // Returns a context with the same options that accepts every server.
 std::shared_ptr<TlsContext> AcceptAll(std::shared_ptr<TlsContext> context) {
   rafthttp::TlsOptions options = context->options();

@@ -21,6 +21,9 @@
 
 namespace rafthttpctl {
 
+// For the DNS lookups that compare a certificate with an address.
+inline constexpr absl::Duration kAddressCheckTimeout = absl::Seconds(5);
+
 // The reason why a client and a server cannot connect with TLS.
 struct TlsFault {
   // The name of a tls::Rule or the reason of a tls::TlsFailure; "needs_tls" for

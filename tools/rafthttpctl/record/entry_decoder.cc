@@ -23,7 +23,7 @@ using Json = nlohmann::ordered_json;
 namespace {
 
 // protobuf parses 100 nested messages; each is one or two levels of JSON.
-constexpr int kNestingMax = 400;
+constexpr int kEntryNestingMax = 400;
 
 bool IsConfChange(const raftpb::Entry& entry) {
   return entry.type() == raftpb::EntryConfChange ||
@@ -95,7 +95,7 @@ class ProtoDecoder final : public EntryDecoder {
     }
     // A string field of proto2 may hold any bytes, which can make the JSON
     // invalid.
-    absl::StatusOr<Json> json = ReadJson(text, kNestingMax);
+    absl::StatusOr<Json> json = ReadJson(text, kEntryNestingMax);
     if (!json.ok()) return UnknownOp(entry.data());
     Json op;
     op["kind"] = "proto";

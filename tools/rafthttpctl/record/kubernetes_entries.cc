@@ -24,7 +24,7 @@ using kubernetes::Change;
 namespace {
 
 constexpr size_t kKnownMax = 2000;
-constexpr int kNestingMax = 50;
+constexpr int kTxnNestingMax = 50;
 constexpr absl::string_view kVerbs[] = {"", "create", "update", "delete"};
 
 void Set(Json& json, const char* name, const std::string& text) {
@@ -77,7 +77,7 @@ bool HoldsObject(const Json& op) {
 }
 
 bool HideObjects(Json& op, int depth) {
-  if (!op.is_object() || depth > kNestingMax) return false;
+  if (!op.is_object() || depth > kTxnNestingMax) return false;
   bool has_hidden = false;
   for (const char* const list : {"success", "failure"}) {
     const auto ops = op.find(list);

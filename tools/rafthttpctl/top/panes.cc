@@ -238,7 +238,7 @@ Table Keys(const Json& summary) {
   return table;
 }
 
-std::string NameOf(const Json& summary, const std::string& id) {
+std::string ShortNameOf(const Json& summary, const std::string& id) {
   const auto members = summary.find("members");
   if (members == summary.end()) return Safe(id);
   for (const Json& member : *members) {
@@ -254,8 +254,8 @@ std::string NameOf(const Json& summary, const std::string& id) {
 std::string WithNames(const Json& summary, const std::string& text) {
   return absl::StrJoin(absl::StrSplit(text, ' '), " ",
                        [&](std::string* out, absl::string_view word) {
-                         absl::StrAppend(out,
-                                         NameOf(summary, std::string(word)));
+                         absl::StrAppend(
+                             out, ShortNameOf(summary, std::string(word)));
                        });
 }
 
@@ -295,19 +295,20 @@ Table History(const Json& summary) {
   };
   for (const Json& election : summary.value("elections", Json::array())) {
     const std::string winner = TextOf(election, "winner");
-    add(election, "time", winner.empty() ? "nobody" : NameOf(summary, winner),
+    add(election, "time",
+        winner.empty() ? "nobody" : ShortNameOf(summary, winner),
         absl::StrCat("leads in term ", NumberOf(election, "term"), ": ",
                      WithNames(summary, TextOf(election, "reason"))),
         winner.empty());
   }
   for (const Json& stall : summary.value("stalls", Json::array())) {
-    add(stall, "since", NameOf(summary, TextOf(stall, "member")),
+    add(stall, "since", ShortNameOf(summary, TextOf(stall, "member")),
         StallText(stall, Clock(TextOf(stall, "until"))), /*is_alarm=*/false);
   }
   for (const Json& member : summary.value("members", Json::array())) {
     const auto stall = member.find("stall");
     if (stall == member.end()) continue;
-    add(*stall, "since", NameOf(summary, TextOf(member, "id")),
+    add(*stall, "since", ShortNameOf(summary, TextOf(member, "id")),
         StallText(*stall, ""), /*is_alarm=*/true);
   }
   for (const Json& gap : summary.value("gaps", Json::array())) {
@@ -471,7 +472,7 @@ std::string Headline(const Json& summary) {
   if (leader.empty()) {
     return NumberOf(summary, "term") > 0 ? "NO LEADER" : "no leader seen yet";
   }
-  return absl::StrCat("leader ", NameOf(summary, leader), " in term ",
+  return absl::StrCat("leader ", ShortNameOf(summary, leader), " in term ",
                       NumberOf(summary, "term"), "   ",
                       PerSecond(DoubleOf(summary, "entriesPerSecond")),
                       " entries/s   ", NumberOf(summary, "messages"),

@@ -50,7 +50,7 @@ void PrepareForCrashes() {
 }
 
 // The pairs of colours.
-enum Color : short { kRed = 1, kCyan };  // NOLINT(runtime/int)
+enum Color : short { kRedPair = 1, kCyanPair };  // NOLINT(runtime/int)
 
 }  // namespace
 
@@ -80,8 +80,8 @@ absl::StatusOr<std::unique_ptr<Terminal>> Terminal::Open(bool uses_color) {
   if (terminal->uses_color_) {
     start_color();
     use_default_colors();
-    init_pair(kRed, COLOR_RED, -1);
-    init_pair(kCyan, COLOR_CYAN, -1);
+    init_pair(kRedPair, COLOR_RED, -1);
+    init_pair(kCyanPair, COLOR_CYAN, -1);
   }
   return terminal;
 }
@@ -113,10 +113,10 @@ void Terminal::Draw(const std::vector<TopLine>& lines) {
         style = A_REVERSE;
         break;
       case TopLine::kHeading:
-        style = uses_color_ ? COLOR_PAIR(kCyan) : A_UNDERLINE;
+        style = uses_color_ ? COLOR_PAIR(kCyanPair) : A_UNDERLINE;
         break;
       case TopLine::kAlarm:
-        style = A_BOLD | (uses_color_ ? COLOR_PAIR(kRed) : 0);
+        style = A_BOLD | (uses_color_ ? COLOR_PAIR(kRedPair) : 0);
         break;
       case TopLine::kStatus:
         style = A_DIM;

@@ -32,6 +32,7 @@
 #include "rafthttp/http1/url.h"
 #include "tools/rafthttpctl/diagnostics.h"
 #include "tools/rafthttpctl/exit_code.h"
+#include "tools/rafthttpctl/peer/tls_look.h"
 #include "tools/rafthttpctl/peer/tls_text.h"
 #include "tools/rafthttpctl/peer/tls_trust.h"
 #include "tools/rafthttpctl/record/record.h"
@@ -49,8 +50,6 @@ using rafthttp::tls::Rule;
 using rafthttp::tls::Verdict;
 
 namespace {
-
-constexpr absl::Duration kAddressCheckTimeout = absl::Seconds(5);
 
 struct CertFlags {
   std::vector<std::string> files;

@@ -35,6 +35,7 @@
 #include "tools/rafthttpctl/peer/member_listing.h"
 #include "tools/rafthttpctl/peer/peer_connector.h"
 #include "tools/rafthttpctl/peer/peer_dial.h"
+#include "tools/rafthttpctl/peer/tls_look.h"
 #include "tools/rafthttpctl/peer/tls_text.h"
 #include "tools/rafthttpctl/record/record.h"
 #include "tools/rafthttpctl/verbs/doctor_advice.h"
@@ -55,7 +56,6 @@ namespace {
 // A list may contain any number of URLs, and a peer may be malicious.
 constexpr size_t kUrlsMax = 256;
 constexpr size_t kTextWidthMax = 200;
-constexpr absl::Duration kAddressCheckTimeout = absl::Seconds(5);
 
 struct DoctorFlags {
   std::vector<std::string> urls;

@@ -103,7 +103,7 @@ void AdviseOnStreams(const StatusResponse& status,
 
 // etcd's alarms have decimal member IDs; everything else has hex IDs. The
 // number of blanks differs from version to version.
-std::string AlarmText(std::string alarm) {
+std::string WithHexId(std::string alarm) {
   absl::RemoveExtraAsciiWhitespace(&alarm);
   constexpr absl::string_view kPrefix = "memberID:";
   absl::string_view rest = alarm;
@@ -220,7 +220,7 @@ std::vector<Advice> AdviseOnEndpoints(const std::vector<EndpointLook>& looks) {
                         "names who writes most")});
     }
     for (const std::string& error : look.status->errors()) {
-      errors[AlarmText(error)].push_back(look.endpoint);
+      errors[WithHexId(error)].push_back(look.endpoint);
     }
   }
   if (!unchecked.empty()) {

@@ -13,7 +13,6 @@
 namespace rafthttpctl {
 namespace {
 
-constexpr size_t kPathWidthMax = 256;
 // A data folder has member/wal.
 constexpr int kDepthMax = 2;
 

@@ -16,13 +16,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "tools/etcdpb/terminal_text.h"
+#include "tools/rafthttpctl/wal/log_files.h"
 
 namespace rafthttpctl {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr size_t kPathWidthMax = 256;
 // A small first read is enough to see that there is nothing new.
 constexpr size_t kFirstReadBytes = 16 << 10;
 constexpr size_t kReadBytes = 1 << 20;
