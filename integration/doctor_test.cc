@@ -110,6 +110,23 @@ TEST_P(DoctorTest, FindsAFullDatabaseFromAPeerUrl) {
   EXPECT_THAT(Codes(records), Contains("etcd_alarm"));
 }
 
+// Before 3.6, only the metrics have the limit.
+TEST_P(DoctorTest, WarnsOfADatabaseThatIsNearlyFull) {
+  constexpr int kLimit = 4'000'000;
+  StartCluster(1, {absl::StrCat("--quota-backend-bytes=", kLimit),
+                   "--backend-batch-limit=1"});
+  ASSERT_FALSE(HasFatalFailure());
+  const auto client = Client();
+  for (int i = 0; i < 500; ++i) {
+    Put(absl::StrCat(i), std::string(20'000, 'x'));
+    const auto status = client->Status();
+    if (status.ok() && status->dbsize() > 0.82 * kLimit) break;
+  }
+  const std::vector<json> records = Look({cluster().peer_url(0)}, 0);
+  EXPECT_THAT(Codes(records), Contains("database_size"));
+  EXPECT_THAT(json(records).dump(), HasSubstr("are in use, and this "));
+}
+
 // Many members advertise http://localhost:2379, where another etcd may answer.
 TEST_P(DoctorTest, AnotherEtcdAtAnAdvertisedUrlDoesNotCount) {
   const auto other = rafthttpctl::EtcdCluster::Start(

@@ -1,4 +1,5 @@
 // Tests what rafthttpctl says of a real Kubernetes.
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -68,6 +69,19 @@ class KubernetesTest : public ClusterTest {
     };
     EXPECT_TRUE(ReadUntil(tail, is_it).has_value())
         << verb << " " << kind << " " << name << " by " << writer;
+  }
+
+  std::unique_ptr<Child> Top() {
+    return RunCtl({"top", "--data-dir", cluster().data_folder(0),
+                   "--from-start", "--endpoints", cluster().client_endpoint(0),
+                   "-w", "json"});
+  }
+  static bool AwaitAlarm(Child& top, const std::string& type) {
+    const auto has_it = [&type](const json& record) {
+      const json alarms = record.value("alarms", json::array());
+      return !alarms.empty() && alarms[0]["type"] == type;
+    };
+    return ReadUntil(top, has_it).has_value();
   }
 
   std::string Output(std::vector<std::string> arguments) {
@@ -158,6 +172,28 @@ TEST_P(KubernetesTest, SaysWhatFillsIt) {
   EXPECT_THAT(status.message(), HasSubstr("space exceeded"));
   EXPECT_THAT(Output({"report", folder, "-w", "text"}),
               StartsWith("READ-ONLY"));
+  EXPECT_TRUE(AwaitAlarm(*Top(), "nospace"));
+}
+
+TEST_P(KubernetesTest, NoticesARestore) {
+  namespace fs = std::filesystem;
+  const std::string folder = cluster().data_folder(0);
+  const std::string backup = folder + ".backup";
+  plane_->Kubectl({"create", "configmap", "a"});
+  cluster().Kill(0);
+  fs::copy(folder, backup, fs::copy_options::recursive);
+  ASSERT_TRUE(cluster().Restart(0).ok());
+  PutMany(2000);
+  plane_->Kubectl({"label", "configmap", "a", "before=restore"});
+  // This list waits until the cache has the change.
+  plane_->Kubectl({"get", "configmaps"});
+  cluster().Kill(0);
+  fs::remove_all(folder);
+  fs::rename(backup, folder);
+  ASSERT_TRUE(cluster().Restart(0).ok());
+  const auto top = Top();
+  plane_->Kubectl({"label", "configmap", "a", "after=restore"});
+  EXPECT_TRUE(AwaitAlarm(*top, "stale_cache"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Etcds, KubernetesTest,

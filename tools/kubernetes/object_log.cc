@@ -107,7 +107,11 @@ std::optional<Change> ObjectLog::Put(const std::string& key,
   change.writer = WriterOf(exists ? &last->object : nullptr, *object,
                            change.verb == Change::kCreate);
   change.object = *object;
-  if (change.is_refused) return change;
+  if (change.is_refused) {
+    // After a restore, the higher revision may have been the wrong one.
+    if (*expected > 0) known->second.expected = *expected;
+    return change;
+  }
   Known& next = Remember(key);
   next.object = *std::move(object);
   next.exists = true;

@@ -52,7 +52,7 @@ class ObjectLog {
   struct Known {
     Object object;
     bool exists = true;
-    int64_t expected = 0;  // the highest one
+    int64_t expected = 0;  // by the last update
   };
 
   Known& Remember(const std::string& key);

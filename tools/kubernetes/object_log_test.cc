@@ -69,6 +69,13 @@ TEST_F(ObjectLogTest, KnowsWhichWritesWereRefused) {
   EXPECT_FALSE(log_.Put("k", value, 0, 0)->is_refused);
 }
 
+TEST_F(ObjectLogTest, ForgetsARevisionFromBeforeARestore) {
+  const std::string value = Value({"a@1"});
+  log_.Put("k", value, 5000, 0);
+  log_.Put("k", value, 300, 0);
+  EXPECT_FALSE(log_.Put("k", value, 301, 0)->is_refused);
+}
+
 TEST_F(ObjectLogTest, RemembersALimitedNumberOfObjects) {
   for (int i = 0; i < 30000; ++i) {
     log_.Put(absl::StrCat(i), Value({"a@1"}), 0, 0);

@@ -75,9 +75,10 @@ struct CommonOptions {
   TlsFiles peer_files() const;
 
   // The etcd member on this host, if the flags do not say whom to ask: the
-  // folder of its log, for `tail`, `top` and `web`, and its peer URLs.
+  // folder of its log, for `tail`, `top` and `web`, and its URLs.
   std::string local_log;
   std::vector<std::string> local_peer_urls;
+  std::vector<std::string> local_metrics_urls;
 
   // Derived from the flags:
   std::string key_pass_phrase;       // set if the file of --key is encrypted

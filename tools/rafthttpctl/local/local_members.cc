@@ -158,6 +158,9 @@ std::optional<LocalMember> MemberAt(const fs::path& process, bool& is_hidden) {
       Reachable(value("listen-client-urls", "http://localhost:2379"));
   member.peer_urls =
       Reachable(value("listen-peer-urls", "http://localhost:2380"));
+  member.metrics_urls =
+      Reachable(absl::StrCat(value("listen-metrics-urls", ""), ",",
+                             value("listen-client-http-urls", "")));
   const std::string cluster = value("initial-cluster", "");
   for (const absl::string_view named : absl::StrSplit(cluster, ',')) {
     // "m1=https://10.0.0.1:2380"

@@ -20,6 +20,7 @@ struct LocalMember {
   // own. All may be empty.
   std::vector<std::string> client_urls;
   std::vector<std::string> peer_urls;
+  std::vector<std::string> metrics_urls;  // besides the client URLs
   // The peer URLs of the cluster when this member joined it.
   std::vector<std::string> cluster_urls;
   std::string cacert;

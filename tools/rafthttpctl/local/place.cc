@@ -82,6 +82,7 @@ void TakeAddresses(const LocalMember& member, CommonOptions& options) {
   if (member.client_urls.empty()) return;
   options.endpoints = {member.client_urls.front()};
   options.local_peer_urls = member.peer_urls;
+  options.local_metrics_urls = member.metrics_urls;
   Take(member.cacert, options.cacert_file);
   if (options.cert_file.empty() && options.key_file.empty() &&
       !member.cert.empty()) {

@@ -11,6 +11,10 @@
 
 namespace rafthttpctl {
 
+// A disk is slow if 1 % of its syncs take longer. etcd wants 10 ms, but many
+// clusters live with more.
+inline constexpr double kSlowSyncSeconds = 0.1;
+
 // A member is slow: it does not answer, lacks entries, answers much later than
 // others, or has a slow disk.
 struct Stall {

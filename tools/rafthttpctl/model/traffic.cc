@@ -35,8 +35,8 @@ constexpr absl::Duration kLagTimeMax = absl::Seconds(2);
 constexpr absl::Duration kLateMin = absl::Milliseconds(30);
 constexpr double kLateRatio = 5;
 constexpr uint64_t kLagEntriesMax = 1000;
-// etcd wants 10 ms, but many clusters live with more.
-constexpr double kSlowSyncSeconds = 0.1;
+// A member is slow if an entry is still not applied in so many reports.
+constexpr size_t kLateReports = 3;
 // How much a new value changes an average.
 constexpr double kNewShare = 0.1;
 
@@ -317,7 +317,10 @@ std::optional<Stall> Traffic::StallOf(absl::Time now, const std::string& id,
     if (const auto slow_disk = SlowDiskOf(now, id, member)) return slow_disk;
   }
   if (!is_silent && lag.entries <= kLagEntriesMax && lag.time <= kLagTimeMax) {
-    return LateOf(now, id, member);
+    if (member.unapplied.size() < kLateReports) return LateOf(now, id, member);
+    return Stall{.since = member.unapplied.front().second,
+                 .lag_entries = member.unapplied.back().first -
+                                NumberOf(member.etcd, "appliedIndex")};
   }
   return Stall{.since = is_silent ? member.heard : now - lag.time,
                .is_silent = is_silent,
@@ -354,8 +357,10 @@ void Traffic::AddEntry(absl::Time time, const Json& entry) {
   const auto op = entry.find("op");
   if (op == entry.end() || !op->is_object()) return;
   const auto object = entry.find("kubernetes");
-  AddOperation(time, *op, bytes,
-               object != entry.end() && object->is_object() ? *object : Json());
+  const bool is_object = object != entry.end() && object->is_object();
+  const Json none;
+  AddOperation(time, *op, bytes, is_object ? *object : none);
+  if (is_object) alarms_.OnObject(place.second, *op);
   if (largest_.size() == kLargestMax &&
       bytes <= NumberOf(largest_.back(), "bytes")) {
     return;
@@ -484,6 +489,14 @@ void Traffic::AddEvent(absl::Time time, const Json& event) {
           next == samples_.begin() ? 0 : std::prev(next)->index;
       member->reported_lag = last - std::min(last, member->index);
       AddSample(time, member->index);
+      const uint64_t applied = NumberOf(event, "appliedIndex");
+      auto& unapplied = member->unapplied;
+      if (applied > 0 && unapplied.size() < kListMax) {
+        unapplied.emplace_back(NumberOf(event, "index"), time);
+      }
+      std::erase_if(unapplied, [applied](const auto& report) {
+        return report.first <= applied;
+      });
     }
   }
 }

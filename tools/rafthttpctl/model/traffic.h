@@ -88,6 +88,8 @@ class Traffic {
     nlohmann::ordered_json etcd;
     absl::Time reported_at = absl::InfinitePast();
     uint64_t reported_lag = 0;
+    // The indexes in its reports that it has not applied yet.
+    std::deque<std::pair<uint64_t, absl::Time>> unapplied;
   };
 
   void AddMessage(absl::Time time, const nlohmann::ordered_json& record);

@@ -65,6 +65,47 @@ class TrafficTest : public testing::Test {
   Traffic traffic_;
 };
 
+TEST_F(TrafficTest, NoticesApiServersWithACacheFromBeforeARestore) {
+  const auto write = [this](uint64_t index, uint64_t expected) {
+    traffic_.Add(Json::parse(
+        absl::StrCat(R"({"entries":[{"term":2,"kubernetes":{},"index":)", index,
+                     R"(,"op":{"kind":"txn","compare":[{"modRevision":)",
+                     expected, "}]}}]}")));
+  };
+  const auto alarms = [this](uint64_t applied, uint64_t revision) {
+    Json status = Event("etcd_status", 1);
+    status["appliedIndex"] = applied;
+    status["revision"] = revision;
+    traffic_.Add(status);
+    return Summary()["alarms"].size();
+  };
+  write(10, 300);
+  EXPECT_EQ(alarms(5, 296), 0);  // it is only behind
+  EXPECT_EQ(alarms(10, 299), 0);
+  EXPECT_EQ(alarms(10, 301), 0);
+  write(11, 5000);
+  alarms(11, 301);
+  ASSERT_EQ(alarms(11, 301), 1);
+  EXPECT_EQ(Summary()["alarms"][0]["type"], "stale_cache");
+  EXPECT_EQ(Summary()["alarms"][0]["expected"], 5000);
+  After(absl::Minutes(2));
+  EXPECT_EQ(alarms(11, 301), 0);
+}
+
+TEST_F(TrafficTest, AMemberThatAppliesLateIsSlow) {
+  for (uint64_t index = 100; index <= 500; index += 100) {
+    After(absl::Seconds(1));
+    for (const int member : {1, 2}) {
+      Json status = Event("etcd_status", member);
+      status["index"] = index;
+      status["appliedIndex"] = member == 1 ? index - 10 : index / 2;
+      traffic_.Add(status);
+    }
+  }
+  EXPECT_FALSE(Member(1).contains("stall"));
+  EXPECT_EQ(Member(2)["stall"]["lagEntries"], 250);
+}
+
 TEST_F(TrafficTest, ShowsWhoIsBehindAndSinceWhen) {
   for (uint64_t index = 1; index <= 10; ++index) {
     Append(index, absl::StrCat("/a/", index));

@@ -425,10 +425,11 @@ function drawAnswers() {
     const meaning = {
       nospace: `READ-ONLY: the database of ${nameOf(alarm.member)} is full`,
       corrupt: `the data of ${nameOf(alarm.member)} differs from the others`,
+      stale_cache: `restart the API servers, whose cache is from before a restore: they expect revision ${alarm.expected}, but etcd has ${alarm.revision}`,
     }[alarm.type] || `${alarm.type} for ${nameOf(alarm.member)}`;
     answers.unshift(['Is it in trouble?', alarm.since ? `${meaning}, since ${clockOf(alarm.since)}` : meaning, true]);
   }
-  const shown = hasTime() ? answers : answers.filter(([question]) => question === 'Who writes most?' && summary.entries);
+  const shown = hasTime() ? answers : answers.filter(([question]) => question === 'Is it in trouble?' || (question === 'Who writes most?' && summary.entries));
   if (database) shown.push(...databaseAnswers());
   element('answers').replaceChildren(...shown.map(([question, answer, isAlarm]) => {
     const box = make('div');

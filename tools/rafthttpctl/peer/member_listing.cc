@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <utility>
@@ -271,6 +272,56 @@ ExitCode ExplainTls(const CommonOptions& common,
   }
   const absl::Status fault = FindTlsFault(common, places);
   return fault.ok() ? code : Fail(fault);
+}
+
+std::vector<rafthttp::http1::Url> MetricsUrls(
+    const CommonOptions& common, std::vector<std::string> client_urls) {
+  absl::c_copy(common.local_metrics_urls, std::back_inserter(client_urls));
+  absl::c_copy(common.endpoints, std::back_inserter(client_urls));
+  std::vector<rafthttp::http1::Url> urls;
+  for (const std::string& place : client_urls) {
+    auto url = UrlOf(common, place);
+    if (url.ok() && !absl::c_linear_search(urls, *url))
+      urls.push_back(*std::move(url));
+  }
+  return urls;
+}
+
+absl::StatusOr<MemberCounters> CountersIn(
+    const absl::StatusOr<rafthttp::http1::Response>& response,
+    MemberId member) {
+  if (!response.ok()) return response.status();
+  if (response->head.status != 200) {
+    return absl::UnavailableError(absl::StrCat("HTTP ", response->head.status));
+  }
+  MemberCounters counters = ReadCounters(response->body);
+  if (counters.member.empty() || counters.syncs.empty()) {
+    return absl::UnavailableError("the names of the metrics are unknown");
+  }
+  // Many members advertise http://localhost:2379.
+  if (counters.member != member.ToHex()) {
+    return absl::UnavailableError("another member answers");
+  }
+  return counters;
+}
+
+absl::StatusOr<MemberCounters> AskCounters(const CommonOptions& common,
+                                           MemberId member,
+                                           std::vector<std::string> client_urls,
+                                           absl::Duration timeout) {
+  const absl::Time deadline = absl::Now() + timeout;
+  absl::Status first_error;
+  for (const auto& url : MetricsUrls(common, std::move(client_urls))) {
+    const absl::Duration left = deadline - absl::Now();
+    if (left <= absl::ZeroDuration()) break;
+    auto counters = CountersIn(
+        Get(url, "/metrics", common.client_tls, left, /*is_endpoint=*/true),
+        member);
+    if (counters.ok()) return counters;
+    first_error.Update(counters.status());
+  }
+  first_error.Update(absl::UnavailableError("no answer"));
+  return first_error;
 }
 
 absl::StatusOr<bool> IsSeatUsed(MemberId seat,

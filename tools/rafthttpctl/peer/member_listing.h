@@ -10,10 +10,12 @@
 #include "absl/time/time.h"
 #include "rafthttp/base/ids.h"
 #include "rafthttp/event/tls/tls_context.h"
+#include "rafthttp/http1/client.h"
 #include "rafthttp/http1/url.h"
 #include "tools/etcdclient/etcd_client.h"
 #include "tools/rafthttpctl/common_options.h"
 #include "tools/rafthttpctl/exit_code.h"
+#include "tools/rafthttpctl/peer/member_counters.h"
 #include "tools/rafthttpctl/peer/peer_api.h"
 
 namespace rafthttpctl {
@@ -55,6 +57,21 @@ absl::StatusOr<MemberListing> ListByEtcd(EtcdClient& client);
 // Asks all endpoints of `client`, and blocks. Returns a sentence for each that
 // belongs to another cluster than the first one.
 std::vector<std::string> EndpointsOfOtherClusters(EtcdClient& client);
+
+// Returns where a member with these client URLs may serve /metrics. The client
+// port of k3s serves only gRPC.
+std::vector<rafthttp::http1::Url> MetricsUrls(
+    const CommonOptions& common, std::vector<std::string> client_urls);
+// Reads the response to GET /metrics. Fails if it is not from `member`.
+absl::StatusOr<MemberCounters> CountersIn(
+    const absl::StatusOr<rafthttp::http1::Response>& response,
+    rafthttp::MemberId member);
+// Asks each of MetricsUrls until `member` answers. Blocks for at most
+// `timeout`.
+absl::StatusOr<MemberCounters> AskCounters(const CommonOptions& common,
+                                           rafthttp::MemberId member,
+                                           std::vector<std::string> client_urls,
+                                           absl::Duration timeout);
 
 // Returns whether a program uses the place of the learner `seat`. Then the
 // metrics of the leader show that messages arrive from it. Looks for the leader

@@ -38,14 +38,16 @@ std::string RenewalText(const Certificate& certificate) {
     const char* authority;
     const char* advice;
   };
+  // Both give the same names to the authorities of etcd.
+  constexpr const char* kRotate =
+      "Renew it before that day: stop the service, type k3s certificate rotate "
+      "or rke2 certificate rotate, and start it";
   constexpr Distribution kDistributions[] = {
       {"CN=etcd-ca", "Renew it before that day: kubeadm certs renew all"},
-      {"CN=k3s-",
-       "Renew it before that day: stop k3s, type k3s certificate rotate, and "
-       "start it"},
-      {"CN=rke2-",
-       "Renew it before that day: stop rke2-server, type rke2 certificate "
-       "rotate, and start it"}};
+      {"CN=etcd-server-ca@", kRotate},
+      {"CN=etcd-peer-ca@", kRotate},
+      {"CN=k3s-", kRotate},
+      {"CN=rke2-", kRotate}};
   for (const Distribution& known : kDistributions) {
     if (!is_root && absl::StrContains(certificate.issuer(), known.authority)) {
       return known.advice;

@@ -11,9 +11,9 @@
 #include "rafthttp/base/ids.h"
 #include "rafthttp/http1/url.h"
 #include "tools/rafthttpctl/diagnostics.h"
+#include "tools/rafthttpctl/peer/member_counters.h"
 #include "tools/rafthttpctl/peer/peer_api.h"
 #include "tools/rafthttpctl/record/record.h"
-#include "tools/rafthttpctl/source/member_counters.h"
 
 namespace rafthttpctl {
 
@@ -40,6 +40,8 @@ Json StatusEvent(const PeerMember& member,
   event["leader"] = MemberId(status->leader()).ToHex();
   event["index"] = JsonNumber(status->raftindex());
   event["appliedIndex"] = JsonNumber(status->raftappliedindex());
+  event["revision"] =
+      JsonNumber(static_cast<uint64_t>(status->header().revision()));
   event["databaseBytes"] = status->dbsize();
   if (status->islearner()) event["isLearner"] = true;
   if (!status->errors().empty()) {
@@ -69,22 +71,23 @@ struct StatusPoller::Asked {
   rafthttp::BlockingWork calls;
   const std::unique_ptr<rafthttp::event::Timer> timer;
   std::unique_ptr<rafthttp::http1::Client::Call> metrics_call;
+  size_t metrics_url = 0;  // among MetricsUrls
   absl::Time metrics_at = absl::InfinitePast();
   std::optional<MemberCounters> counters;
   Json recent = Json::object();  // what they have counted since the last ones
 };
 
-StatusPoller::StatusPoller(TailSession& session, EtcdClientOptions options,
-                           std::shared_ptr<rafthttp::tls::TlsContext> tls)
+StatusPoller::StatusPoller(TailSession& session, CommonOptions common)
     : session_(session),
-      options_(std::move(options)),
+      common_(std::move(common)),
       pool_({}),
       lists_(session.loop(), &pool_),
       list_timer_(session.loop().NewTimer([this] { List(); })),
-      connector_(session.loop(), std::move(tls)),
+      connector_(session.loop(), common_.client_tls),
       http_(session.loop(), connector_, {}) {
-  options_.call_timeout = kCallTimeout;
-  auto lister = EtcdClient::Create(options_);
+  EtcdClientOptions options = EtcdOptions(common_);
+  options.call_timeout = kCallTimeout;
+  auto lister = EtcdClient::Create(options);
   if (!lister.ok()) return;
   lister_ = *std::move(lister);
   list_timer_->Start(absl::ZeroDuration());
@@ -167,31 +170,33 @@ void StatusPoller::Ask(size_t place) {
       });
 }
 
-void StatusPoller::AskMetrics(Asked& asked) {
-  const auto url = rafthttp::http1::ParsePeerUrl(asked.member.client_urls[0]);
-  if (!url.ok()) return;
+void StatusPoller::AskMetrics(Asked& asked, size_t failures,
+                              absl::Status first_error) {
+  const auto urls = MetricsUrls(common_, asked.member.client_urls);
+  if (urls.empty()) return;
+  if (failures == urls.size()) {
+    asked.counters.reset();
+    asked.recent.clear();
+    if (std::exchange(has_noted_metrics_, true) || session_.is_done()) return;
+    return PrintNote(
+        absl::StrCat("a slow disk of member ", asked.member.id.ToHex(),
+                     " stays unknown, because its /metrics cannot be read: ",
+                     first_error.message()));
+  }
   asked.metrics_call = GetFromPeer(
-      http_, *url, "/metrics", kCallTimeout,
-      [this,
-       &asked](const absl::StatusOr<rafthttp::http1::Response>& response) {
-        if (!response.ok() || response->head.status != 200) {
-          asked.counters.reset();
-          asked.recent.clear();
-          if (std::exchange(has_noted_metrics_, true) || session_.is_done()) {
-            return;
-          }
-          return PrintNote(absl::StrCat(
-              "slow disks stay unknown, because /metrics does not answer: ",
-              response.ok() ? absl::StrCat("HTTP ", response->head.status)
-                            : response.status().message()));
+      http_, urls[asked.metrics_url % urls.size()], "/metrics", kCallTimeout,
+      [this, &asked, failures, error = std::move(first_error)](
+          const absl::StatusOr<rafthttp::http1::Response>& response) {
+        auto counters = CountersIn(response, asked.member.id);
+        if (!counters.ok()) {
+          ++asked.metrics_url;
+          return AskMetrics(asked, failures + 1,
+                            error.ok() ? counters.status() : error);
         }
-        MemberCounters counters = ReadCounters(response->body);
-        // Many members advertise http://localhost:2379.
-        if (counters.member != asked.member.id.ToHex()) return;
         if (asked.counters) {
-          asked.recent = CountersSince(*asked.counters, counters);
+          asked.recent = CountersSince(*asked.counters, *counters);
         }
-        asked.counters = std::move(counters);
+        asked.counters = *std::move(counters);
       },
       /*is_endpoint=*/true);
 }

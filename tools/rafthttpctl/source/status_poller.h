@@ -11,6 +11,7 @@
 #include "rafthttp/event/tls/tls_context.h"
 #include "rafthttp/http1/client.h"
 #include "tools/etcdclient/etcd_client.h"
+#include "tools/rafthttpctl/common_options.h"
 #include "tools/rafthttpctl/peer/member_listing.h"
 #include "tools/rafthttpctl/peer/peer_connector.h"
 #include "tools/rafthttpctl/source/tail_session.h"
@@ -27,9 +28,8 @@ namespace rafthttpctl {
 class StatusPoller {
  public:
   // Gives each answer, an etcd_status event, to the printer of `session`, which
-  // must outlive the poller. `tls` is for /metrics; it may be null.
-  StatusPoller(TailSession& session, EtcdClientOptions options,
-               std::shared_ptr<rafthttp::tls::TlsContext> tls);
+  // must outlive the poller.
+  StatusPoller(TailSession& session, CommonOptions common);
   ~StatusPoller();
   StatusPoller(const StatusPoller&) = delete;
   StatusPoller& operator=(const StatusPoller&) = delete;
@@ -40,10 +40,12 @@ class StatusPoller {
   void List();
   void UseMembers(std::vector<PeerMember> members);
   void Ask(size_t place);
-  void AskMetrics(Asked& asked);
+  // `failures` counts the URLs that were tried in this round.
+  void AskMetrics(Asked& asked, size_t failures = 0,
+                  absl::Status first_error = {});
 
   TailSession& session_;
-  EtcdClientOptions options_;
+  const CommonOptions common_;
   std::unique_ptr<EtcdClient> lister_;  // null if the options are wrong
   // Its destructor waits for the calls.
   rafthttp::StrandPool pool_;

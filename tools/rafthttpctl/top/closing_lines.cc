@@ -66,6 +66,12 @@ std::string AlarmText(const Json& summary, const Json& alarm) {
     return absl::StrCat("CORRUPT", since, ": the data of ", member,
                         " differs from the others");
   }
+  if (kind == "stale_cache") {
+    return absl::StrCat("RESTART THE API SERVERS: they expect revision ",
+                        NumberOf(alarm, "expected"), ", but etcd has ",
+                        NumberOf(alarm, "revision"),
+                        ". Their cache is from before a restore");
+  }
   return absl::StrCat("ALARM ", MaybeQuoted(kind, kWidthMax), since, ": ",
                       member);
 }

@@ -40,6 +40,7 @@
 #include "tools/rafthttpctl/record/record.h"
 #include "tools/rafthttpctl/verbs/doctor_advice.h"
 #include "tools/rafthttpctl/verbs/doctor_clients.h"
+#include "tools/rafthttpctl/verbs/doctor_endpoints.h"
 #include "tools/rafthttpctl/verbs/doctor_raft.h"
 #include "tools/rafthttpctl/verbs/doctor_tls.h"
 #include "tools/rafthttpctl/view/output.h"
@@ -499,7 +500,7 @@ ExitCode RunDoctor(const CommonOptions& common, const DoctorFlags& flags) {
       one.endpoints = {common.endpoints[i]};
       const auto member = EtcdClient::Create(one);
       if (!member.ok()) return Fail(member.status());
-      endpoints.push_back(LookAtMember(**member, common.endpoints[i]));
+      endpoints.push_back(LookAtMember(common, **member, common.endpoints[i]));
       const auto& status = endpoints.back().status;
       if (status.ok()) {
         round.clients().Skip(MemberId(status->header().member_id()));

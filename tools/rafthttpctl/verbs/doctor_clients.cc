@@ -72,8 +72,9 @@ void DoctorClients::Ask(ClusterId cluster, const PeerMember& member) {
   check.client = *std::move(client);
   ++running_;
   check.work.Run<EndpointLook>(
-      [client = check.client, endpoint = check.look.endpoint] {
-        return LookAtMember(*client, endpoint);
+      [&common = common_, client = check.client,
+       endpoint = check.look.endpoint] {
+        return LookAtMember(common, *client, endpoint);
       },
       [this, &check, id = member.id](EndpointLook look) {
         check.look = std::move(look);

@@ -13,7 +13,7 @@
 #include "tools/etcdclient/etcd_client.h"
 #include "tools/rafthttpctl/common_options.h"
 #include "tools/rafthttpctl/peer/peer_api.h"
-#include "tools/rafthttpctl/verbs/doctor_raft.h"
+#include "tools/rafthttpctl/verbs/doctor_endpoints.h"
 
 namespace rafthttpctl {
 

@@ -5,6 +5,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tools/rafthttpctl/verbs/doctor_endpoints.h"
 
 namespace rafthttpctl {
 namespace {
@@ -146,6 +147,30 @@ TEST(DoctorRaftTest, ADatabaseMayBeNearlyFull) {
               HasSubstr("20.0 MiB are in use"));
   look.status->set_dbsize(75 << 20);
   EXPECT_THAT(AdviseOnEndpoints({look}), IsEmpty());
+}
+
+TEST(DoctorRaftTest, NamesASlowDisk) {
+  EndpointLook look = {"a:1", etcdserverpb::StatusResponse()};
+  look.counters->syncs = {{0.008, 995}, {0.512, 1000}};
+  EXPECT_THAT(AdviseOnEndpoints({look}), IsEmpty());
+  look.counters->syncs[0.008] = 900;
+  const std::vector<Advice> advice = AdviseOnEndpoints({look});
+  ASSERT_EQ(advice.size(), 1u);
+  EXPECT_THAT(advice[0].text, HasSubstr("99 % of syncs took up to 512 ms"));
+}
+
+TEST(DoctorRaftTest, ComparesRevisionsOfMembersThatAreEquallyFar) {
+  EndpointLook a = {"a:1", etcdserverpb::StatusResponse()};
+  EndpointLook b = {"b:1", etcdserverpb::StatusResponse()};
+  a.status->set_raftappliedindex(9000);
+  a.status->mutable_header()->set_revision(8000);
+  b.status->set_raftappliedindex(3000);
+  b.status->mutable_header()->set_revision(2000);
+  EXPECT_THAT(AdviseOnEndpoints({a, b}), IsEmpty());
+  b.status->set_raftappliedindex(9000);
+  const std::vector<Advice> advice = AdviseOnEndpoints({a, b});
+  ASSERT_EQ(advice.size(), 1u);
+  EXPECT_THAT(advice[0].text, HasSubstr("revision 2000 instead of 8000"));
 }
 
 // A wrong address that a member only advertises is no fault of

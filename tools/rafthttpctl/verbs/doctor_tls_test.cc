@@ -13,6 +13,7 @@
 #include "rafthttp/event/tls/certificate.h"
 #include "rafthttp/event/tls/testing/test_authority.h"
 #include "tools/rafthttpctl/exit_code.h"
+#include "tools/rafthttpctl/peer/tls_text.h"
 #include "tools/rafthttpctl/verbs/doctor_advice.h"
 
 namespace rafthttpctl {
@@ -94,6 +95,18 @@ class DoctorTlsTest : public testing::Test {
       *Certificate::ParsePem(authority_.cert());
   std::vector<DoctorLook> looks_;
 };
+
+TEST(RenewalTextTest, KnowsTheAuthoritiesOfDistributions) {
+  const auto advice = [](const std::string& authority) {
+    const std::string pem =
+        TestAuthority(TestAuthority::Spec(authority)).Issue().cert;
+    return RenewalText(Certificate::ParsePem(pem)->front());
+  };
+  EXPECT_THAT(advice("etcd-ca"), HasSubstr("kubeadm certs renew"));
+  EXPECT_THAT(advice("etcd-peer-ca@1766000000"),
+              HasSubstr("k3s certificate rotate"));
+  EXPECT_THAT(advice("ours"), HasSubstr("without a restart"));
+}
 
 TEST_F(DoctorTlsTest, MembersThatFitNeedNoAdvice) {
   EXPECT_THAT(Refusals(), IsEmpty());

@@ -98,8 +98,7 @@ absl::Status Live::ShowPage(const CommonOptions& common,
 
 void Live::AskEtcd(const CommonOptions& common) {
   if (common.endpoints.empty()) return;
-  etcd_ = std::make_unique<StatusPoller>(session_, EtcdOptions(common),
-                                         common.client_tls);
+  etcd_ = std::make_unique<StatusPoller>(session_, common);
 }
 
 }  // namespace rafthttpctl

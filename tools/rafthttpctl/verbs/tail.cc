@@ -55,8 +55,7 @@ ExitCode RunTail(const CommonOptions& common, TailFlags flags) {
   if (!flags.recorder.path.empty() && !common.endpoints.empty() &&
       flags.source.replay.empty()) {
     // A learner's messages do not show which member is slow. `report` does.
-    etcd = std::make_unique<StatusPoller>(session, EtcdOptions(common),
-                                          common.client_tls);
+    etcd = std::make_unique<StatusPoller>(session, common);
   }
   return RunSource(common, flags.source, session, *std::move(seat), wants_raw);
 }

@@ -249,6 +249,7 @@ std::string ObjectLine(const Json& record, const Json& entry,
   line.Add(verb, verb == "update" ? kPlain : kBold, 6);
   line.Add(what, kPlain);
   line.Field("by", Find(object, "writer"), kCyan);
+  if (Find(object, "writer") == nullptr) line.Add("by ?", kDim);
   // "ReplicaSet web-64c966cf88" and "aescbc key1".
   const auto add_words = [&](absl::string_view before, const char* name) {
     const Json* const text = Find(object, name);

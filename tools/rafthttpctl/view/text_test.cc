@@ -48,8 +48,8 @@ TEST(TextTest, SaysWhatHappensToAnObjectOfKubernetes) {
        {"verb":"update","kind":"Node","name":"w1","refused":true}}]})"),
             "07:27:35.000000  create  Pod a/web-1  by kube-controller-manager"
             "  for ReplicaSet web  1.4 KiB\n"
-            "07:27:35.000000  update  secrets a/b  encrypted by aescbc key1"
-            "  5 B\n"
+            "07:27:35.000000  update  secrets a/b  by ?"
+            "  encrypted by aescbc key1  5 B\n"
             "07:27:35.000000  refused update of Node w1: changed meanwhile\n");
 }
 

@@ -1,4 +1,4 @@
-#include "tools/rafthttpctl/source/member_counters.h"
+#include "tools/rafthttpctl/peer/member_counters.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
-#ifndef TOOLS_RAFTHTTPCTL_SOURCE_MEMBER_COUNTERS_H_
-#define TOOLS_RAFTHTTPCTL_SOURCE_MEMBER_COUNTERS_H_
+#ifndef TOOLS_RAFTHTTPCTL_PEER_MEMBER_COUNTERS_H_
+#define TOOLS_RAFTHTTPCTL_PEER_MEMBER_COUNTERS_H_
 
 #include <map>
 #include <string>
@@ -18,6 +18,7 @@ struct MemberCounters {
   Times commits;  // of the database
   double slow_applies = 0;
   double failed_heartbeats = 0;
+  double database_bytes_max = 0;
   std::string member;  // its ID in hex
 };
 
@@ -31,4 +32,4 @@ nlohmann::ordered_json CountersSince(const MemberCounters& before,
 
 }  // namespace rafthttpctl
 
-#endif  // TOOLS_RAFTHTTPCTL_SOURCE_MEMBER_COUNTERS_H_
+#endif  // TOOLS_RAFTHTTPCTL_PEER_MEMBER_COUNTERS_H_

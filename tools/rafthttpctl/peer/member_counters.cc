@@ -1,4 +1,4 @@
-#include "tools/rafthttpctl/source/member_counters.h"
+#include "tools/rafthttpctl/peer/member_counters.h"
 
 #include <cmath>
 #include <optional>
@@ -61,6 +61,8 @@ MemberCounters ReadCounters(absl::string_view metrics) {
     } else if (absl::ConsumePrefix(&line,
                                    "server_heartbeat_send_failures_total ")) {
       (void)absl::SimpleAtod(line, &counters.failed_heartbeats);
+    } else if (absl::ConsumePrefix(&line, "server_quota_backend_bytes ")) {
+      (void)absl::SimpleAtod(line, &counters.database_bytes_max);
     } else if (absl::ConsumePrefix(&line, "server_id{server_id=\"")) {
       counters.member = std::string(line.substr(0, line.find('"')));
     }
