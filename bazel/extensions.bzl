@@ -5,7 +5,7 @@ load("//bazel/system:linked_files.bzl", "linked_files")
 load("//bazel/system:probe_parts.bzl", "probe_parts")
 
 def _installed(_ctx):
-    for library in ["chart_js", "http_parser", "isal", "rafthttp_libraft"]:
+    for library in ["chart_js", "rafthttp_libraft"]:
         installed_library(name = library, library = library)
     probe_parts(name = "probe_parts")
     linked_files(name = "rafthttp_rules", files = {"defs.bzl": "rules_of_modules.bzl"})

@@ -19,6 +19,21 @@ TEST(Crc32cTest, IsTheStandardOne) {
   EXPECT_EQ(ExtendCrc32c(0, std::string(32, '\xff')), 0x62a8ab43u);
 }
 
+// Single bytes use a table, and long data uses multiplications.
+TEST(CrcTest, IsTheSameForEachLengthAndForSingleBytes) {
+  std::string data;
+  uint32_t crc32 = 7;
+  uint64_t crc64 = 7;
+  for (int i = 0; i < 1000; ++i) {
+    const std::string byte(1, static_cast<char>(crc64 >> 20));
+    data += byte;
+    crc32 = ExtendCrc32c(crc32, byte);
+    crc64 = ExtendCrc64(crc64, byte);
+    ASSERT_EQ(ExtendCrc32c(7, data), crc32) << data.size();
+    ASSERT_EQ(ExtendCrc64(7, data), crc64) << data.size();
+  }
+}
+
 TEST(Crc64Test, IsTheStandardOne) {
   EXPECT_EQ(ExtendCrc64(0, ""), 0u);
   EXPECT_EQ(ExtendCrc64(0, "123456789"), 0x995dc9bbdf1939fau);

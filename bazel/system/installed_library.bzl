@@ -5,7 +5,7 @@ with upstream's target names. So Bazel compiles again after an upgrade of the
 package.
 """
 
-def _installed(package, include = [], links = {}, files = {}, instead = None):
+def _installed(package, include = [], links = {}, files = {}):
     return struct(
         # The Debian package to name when something is missing.
         package = package,
@@ -15,8 +15,6 @@ def _installed(package, include = [], links = {}, files = {}, instead = None):
         links = links,
         # Further files: path in the repository to a file in this folder.
         files = files,
-        # The library that replaces this one where it is installed.
-        instead = instead,
     )
 
 LIBRARIES = {
@@ -40,12 +38,8 @@ LIBRARIES = {
         ["google/protobuf"],
         links = {"protoc": "/usr/bin/protoc"},
     ),
-    # llhttp is the successor of http_parser. Debian 12 does not have it.
-    "http_parser": _installed("libhttp-parser-dev", ["http_parser.h"], instead = "llhttp"),
-    "isal": _installed("libisal-dev", ["isa-l.h", "isa-l"]),
     "libuv": _installed("libuv1-dev", ["uv.h", "uv"]),
     "libyaml": _installed("libyaml-dev", ["yaml.h"]),
-    "llhttp": _installed("libllhttp-dev", ["llhttp.h"]),
     "ncurses": _installed("libncurses-dev", ["curses.h"]),
     "nlohmann_json": _installed("nlohmann-json3-dev", ["nlohmann"]),
     "openssl": _installed("libssl-dev", ["openssl"]),
@@ -68,10 +62,6 @@ def link_installed(ctx, target, name, package):
 def _installed_library(ctx):
     name = ctx.attr.library
     library = LIBRARIES[name]
-    if library.instead:
-        successor = LIBRARIES[library.instead]
-        if ctx.path("/usr/include/" + successor.include[0]).exists:
-            name, library = library.instead, successor
     for header in library.include:
         link_installed(ctx, "/usr/include/" + header, "include/" + header, library.package)
     for path, target in library.links.items():

@@ -9,10 +9,6 @@
 #include "rafthttp/rafthttp.h"
 #include "raftpb/raft.pb.h"
 
-#ifndef HTTP_PARSER_OF_THE_CONSUMER
-#error "rafthttp was not built with the http_parser of this workspace"
-#endif
-
 namespace {
 
 using rafthttp::MemberId;

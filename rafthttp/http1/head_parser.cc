@@ -1,7 +1,6 @@
 #include "rafthttp/http1/head_parser.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -10,12 +9,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "rafthttp/base/check.h"
 #include "rafthttp/http1/framing.h"
 #include "rafthttp/http1/headers.h"
 #include "rafthttp/http1/http_error.h"
-#include "rafthttp/http1/syntax_parser.h"
 
 namespace rafthttp::http1 {
 namespace {
@@ -101,8 +101,10 @@ absl::Status CheckRequestHeaders(int minor_version, bool is_connect,
 // Checks what Go's url.ParseRequestURI checks.
 absl::Status CheckTarget(absl::string_view target) {
   // A client of a proxy sends a whole URL, and "*" is for OPTIONS.
-  if (!absl::StartsWith(target, "/") && !absl::StrContains(target, "://") &&
-      target != "*") {
+  const absl::string_view scheme = target.substr(0, target.find("://"));
+  const bool is_url = !scheme.empty() && scheme.size() < target.size() &&
+                      absl::c_all_of(scheme, absl::ascii_isalpha);
+  if (!absl::StartsWith(target, "/") && !is_url && target != "*") {
     return Malformed("a target that is not a path");
   }
   const absl::string_view path = target.substr(0, target.find('?'));
@@ -115,42 +117,46 @@ absl::Status CheckTarget(absl::string_view target) {
   return absl::OkStatus();
 }
 
+// The methods of HTTP, and those of WebDAV and UPnP.
+bool IsMethod(absl::string_view word) {
+  constexpr absl::string_view kMethods =
+      " GET POST PUT DELETE HEAD OPTIONS PATCH CONNECT TRACE QUERY ACL BIND"
+      " CHECKOUT COPY LINK LOCK M-SEARCH MERGE MKACTIVITY MKCALENDAR MKCOL MOVE"
+      " NOTIFY PROPFIND PROPPATCH PURGE REBIND REPORT SEARCH SUBSCRIBE UNBIND"
+      " UNLINK UNLOCK UNSUBSCRIBE ";
+  return absl::StrContains(kMethods, absl::StrCat(" ", word, " "));
+}
+
+// Removes the first word from `line`, and one blank after it.
+absl::string_view TakeWord(absl::string_view& line) {
+  const absl::string_view word = line.substr(0, line.find(' '));
+  line.remove_prefix(std::min(line.size(), word.size() + 1));
+  return word;
+}
+
 }  // namespace
 
-// This class finds the lines and the end of the head itself, because the syntax
-// parser is lenient about both. It receives only checked bytes.
+// Collects one line at a time, and reads it when it is complete.
 class HeadParser::Machine {
  public:
-  Machine(Kind kind, const Limits& limits) : kind_(kind), limits_(limits) {
-    Reset(/*answers_head_request=*/false);
-  }
-  Machine(const Machine&) = delete;
-  Machine& operator=(const Machine&) = delete;
+  Machine(Kind kind, const Limits& limits) : kind_(kind), limits_(limits) {}
 
   void Reset(bool answers_head_request) {
-    syntax::Init(parser_, kind_ == Kind::kRequest, kSettings);
-    parser_.data = this;
+    *this = Machine(kind_, limits_);
     answers_head_request_ = answers_head_request;
-    state_ = State::kReading;
-    prefix_.clear();
-    head_bytes_ = line_bytes_ = lines_ = 0;
-    previous_ = '\0';
-    name_.clear();
-    value_.clear();
-    is_in_value_ = is_complete_ = false;
-    callback_status_ = absl::OkStatus();
-    target_.clear();
-    reason_.clear();
-    headers_ = Headers();
-    framing_ = Framing();
   }
 
   absl::StatusOr<size_t> Consume(absl::string_view bytes) {
     CHECK(state_ != State::kFailed);
-    if (state_ == State::kDone || bytes.empty()) return 0;
-    absl::StatusOr<size_t> result = ConsumeSome(bytes);
-    if (!result.ok()) state_ = State::kFailed;
-    return result;
+    if (is_done() || bytes.empty()) return 0;
+    absl::Status status = CheckPrefix(bytes);
+    size_t taken = 0;
+    while (status.ok() && taken < bytes.size() && !is_done()) {
+      status = Add(bytes[taken++]);
+    }
+    if (status.ok()) return taken;
+    state_ = State::kFailed;
+    return status;
   }
 
   bool is_done() const { return state_ == State::kDone; }
@@ -159,9 +165,9 @@ class HeadParser::Machine {
   RequestHead TakeRequest() {
     CHECK(kind_ == Kind::kRequest);
     CHECK(is_done());
-    return {.method = syntax::MethodName(parser_),
+    return {.method = std::move(method_),
             .target = std::move(target_),
-            .minor_version = parser_.http_minor,
+            .minor_version = minor_version_,
             .headers = std::move(headers_),
             .framing = framing_};
   }
@@ -169,33 +175,15 @@ class HeadParser::Machine {
   ResponseHead TakeResponse() {
     CHECK(kind_ == Kind::kResponse);
     CHECK(is_done());
-    return {.status = static_cast<int>(parser_.status_code),
+    return {.status = status_,
             .reason = std::move(reason_),
-            .minor_version = parser_.http_minor,
+            .minor_version = minor_version_,
             .headers = std::move(headers_),
             .framing = framing_};
   }
 
  private:
-  enum class State { kReading, kDone, kFailed };
-
-  absl::StatusOr<size_t> ConsumeSome(absl::string_view bytes) {
-    if (absl::Status status = CheckPrefix(bytes); !status.ok()) return status;
-    size_t taken = 0;
-    bool is_end = false;
-    const absl::Status line_status = ScanLines(bytes, taken, is_end);
-    // Runs also after a failed scan. An error in the earlier bytes is reported
-    // first, so the result does not depend on how the input was split.
-    absl::Status status = Execute(bytes.substr(0, taken));
-    if (!status.ok()) return status;
-    if (!line_status.ok()) return line_status;
-    if (is_end) {
-      status = Complete();
-      if (!status.ok()) return status;
-      state_ = State::kDone;
-    }
-    return taken;
-  }
+  enum class State { kFirstLine, kHeaders, kDone, kFailed };
 
   // Fails as soon as the first bytes cannot start a head.
   absl::Status CheckPrefix(absl::string_view bytes) {
@@ -216,233 +204,154 @@ class HeadParser::Machine {
     return absl::OkStatus();
   }
 
-  // Sets `taken` to the number of bytes up to the end of the head, or up to the
-  // first byte that breaks the line rules.
-  absl::Status ScanLines(absl::string_view bytes, size_t& taken, bool& is_end) {
-    for (char c : bytes) {
-      if (head_bytes_ == limits_.head_bytes_max) {
-        return TooLarge("a head", limits_.head_bytes_max);
-      }
-      if (c == '\n') {
-        if (previous_ != '\r') return Malformed("a line without CR");
-        is_end = line_bytes_ == 1;
-        line_bytes_ = 0;
-        ++lines_;
-      } else {
-        if (previous_ == '\r') return Malformed("a CR without LF");
-        if (line_bytes_ == 0 && lines_ > 0 && (c == ' ' || c == '\t')) {
-          return Malformed("a header folded over two lines");
-        }
-        if (c == ' ' && previous_ == ' ' && AreBlanksSingle()) {
-          return Malformed("two blanks in the first line");
-        }
-        ++line_bytes_;
-      }
-      previous_ = c;
-      ++head_bytes_;
-      ++taken;
-      if (is_end) return absl::OkStatus();
+  absl::Status Add(char c) {
+    if (head_bytes_ == limits_.head_bytes_max) {
+      const absl::Status error = TooLarge("a head", limits_.head_bytes_max);
+      return state_ == State::kFirstLine ? WithAnswer(error, 414) : error;
     }
-    return absl::OkStatus();
-  }
-
-  // Two blanks in a row are allowed only in the reason of a response, as in
-  // "HTTP/1.1 200 any  words".
-  bool AreBlanksSingle() const {
-    constexpr size_t kStatusOffset = 9;
-    return lines_ == 0 &&
-           (kind_ == Kind::kRequest || line_bytes_ <= kStatusOffset);
-  }
-
-  absl::Status Execute(absl::string_view bytes) {
-    if (bytes.empty()) return absl::OkStatus();
-    const syntax::Error error = syntax::Execute(parser_, kSettings, bytes);
-    if (!callback_status_.ok()) return callback_status_;
-    switch (error) {
-      case HPE_OK:
-      case HPE_PAUSED:  // OnHeadersComplete paused the parser
-        return absl::OkStatus();
-      case HPE_UNEXPECTED_CONTENT_LENGTH:
-        return MakeHttpError(HttpError::kBadFraming,
-                             syntax::HasTransferEncoding(parser_)
-                                 ? "both Content-Length and Transfer-Encoding"
-                                 : "more than one Content-Length");
-      case HPE_INVALID_CONTENT_LENGTH:
-        return MakeHttpError(HttpError::kBadFraming,
-                             "a Content-Length that is not a length");
-      case HPE_INVALID_METHOD:
-        return WithAnswer(
-            Malformed(absl::StrCat("an unknown method: \"",
-                                   absl::CHexEscape(prefix_), "\"")),
-            absl::StrContains(prefix_, ' ') ? 501 : 400);
-      default:
-        return Malformed(
-            absl::StrCat(syntax::ErrorText(parser_), " in line ", lines_ + 1));
+    ++head_bytes_;
+    const bool follows_cr = !line_.empty() && line_.back() == '\r';
+    if (c != '\n') {
+      line_.push_back(c);
+      return follows_cr ? Malformed("a CR without LF") : absl::OkStatus();
     }
+    if (!follows_cr) return Malformed("a line without CR");
+    line_.pop_back();
+    absl::Status status = ReadLine(line_);
+    line_.clear();
+    return status;
   }
 
-  // Checks the whole head after the syntax parser has read all its bytes.
-  absl::Status Complete() {
-    if (!is_complete_) return Malformed("a head that ends too early");
-    // RFC 9110 makes any HTTP/1.x readable as HTTP/1.1.
-    if (parser_.http_major != 1) {
+  absl::Status ReadLine(absl::string_view line) {
+    if (std::exchange(state_, State::kHeaders) == State::kHeaders) {
+      return line.empty() ? Complete() : ReadHeader(line);
+    }
+    return kind_ == Kind::kRequest ? ReadRequestLine(line)
+                                   : ReadStatusLine(line);
+  }
+
+  // "GET /raft HTTP/1.1"
+  absl::Status ReadRequestLine(absl::string_view line) {
+    method_ = std::string(TakeWord(line));
+    if (!IsMethod(method_)) {
       return WithAnswer(
-          Malformed(absl::StrCat("HTTP/", parser_.http_major, ".",
-                                 parser_.http_minor, ", not HTTP/1.1")),
-          505);
+          Malformed(absl::StrCat("an unknown method: \"",
+                                 absl::CHexEscape(prefix_), "\"")),
+          absl::StrContains(prefix_, ' ') ? 501 : 400);
     }
-    absl::StatusOr<Framing> framing;
-    if (kind_ == Kind::kResponse) {
-      if (parser_.status_code < 100 || parser_.status_code > 999) {
-        return Malformed(absl::StrCat("a status of ", parser_.status_code + 0));
-      }
-      if (!IsFieldValue(reason_)) {
-        return Malformed("control characters in the reason");
-      }
-      framing =
-          ResponseFraming(static_cast<int>(parser_.status_code),
-                          parser_.http_minor, headers_, answers_head_request_);
-    } else {
-      // The syntax parser accepts "ICE/1.0" as a version after this method.
-      if (parser_.method == HTTP_SOURCE) return Malformed("method SOURCE");
-      if (!std::all_of(target_.begin(), target_.end(), [](unsigned char c) {
-            return absl::ascii_isgraph(c);
-          })) {
-        return Malformed("control characters in the target");
-      }
-      const bool is_connect = parser_.method == HTTP_CONNECT;
-      absl::Status status =
-          CheckRequestHeaders(parser_.http_minor, is_connect, headers_);
-      if (!status.ok()) return status;
-      // The target of CONNECT is "host:port".
-      if (!is_connect) status = CheckTarget(target_);
-      if (!status.ok()) return status;
-      framing = RequestFraming(parser_.http_minor, headers_);
+    target_ = std::string(TakeWord(line));
+    if (target_.size() > limits_.target_bytes_max) {
+      return WithAnswer(TooLarge("a target", limits_.target_bytes_max), 414);
     }
-    if (!framing.ok()) return framing.status();
-    framing_ = *framing;
+    if (target_.empty()) return Malformed("no target after the method");
+    if (!absl::c_all_of(target_, absl::ascii_isgraph)) {
+      return Malformed("control characters in the target");
+    }
+    return ReadVersion(line);
+  }
+
+  // "HTTP/1.1 200 OK"
+  absl::Status ReadStatusLine(absl::string_view line) {
+    if (absl::Status read = ReadVersion(TakeWord(line)); !read.ok())
+      return read;
+    const absl::string_view code = TakeWord(line);
+    if (code.size() != 3 || !absl::SimpleAtoi(code, &status_) ||
+        status_ < 100) {
+      return Malformed("a status that is not from 100 to 999");
+    }
+    if (!IsFieldValue(line))
+      return Malformed("control characters in the reason");
+    reason_ = std::string(line);
     return absl::OkStatus();
   }
 
-  absl::Status FinishHeader() {
-    if (!is_in_value_) return absl::OkStatus();
-    is_in_value_ = false;
+  absl::Status ReadVersion(absl::string_view text) {
+    if (!absl::ConsumePrefix(&text, "HTTP/") || text.size() != 3 ||
+        !absl::ascii_isdigit(text[0]) || text[1] != '.' ||
+        !absl::ascii_isdigit(text[2])) {
+      return Malformed("no HTTP version in the first line");
+    }
+    // RFC 9110 makes any HTTP/1.x readable as HTTP/1.1.
+    if (text[0] != '1') {
+      return WithAnswer(
+          Malformed(absl::StrCat("HTTP/", text, ", not HTTP/1.1")), 505);
+    }
+    minor_version_ = text[2] - '0';
+    return absl::OkStatus();
+  }
+
+  // "Name: value"
+  absl::Status ReadHeader(absl::string_view line) {
+    if (absl::ascii_isblank(line.front())) {
+      return Malformed("a header folded over two lines");
+    }
     if (headers_.size() == limits_.headers_max) {
       return MakeHttpError(
           HttpError::kTooLarge,
           absl::StrCat("more than ", limits_.headers_max, " headers"));
     }
-    if (!IsToken(name_)) {
-      return Malformed(absl::StrCat("\"", absl::CHexEscape(name_),
-                                    "\" is not a header name"));
-    }
-    // First, because StripAsciiWhitespace removes some control characters.
-    if (!IsFieldValue(value_)) {
-      return Malformed(absl::StrCat("control characters in header ", name_));
-    }
-    headers_.Add(name_, absl::StripAsciiWhitespace(value_));
-    name_.clear();
-    value_.clear();
-    return absl::OkStatus();
-  }
-
-  absl::Status HeaderField(absl::string_view piece) {
-    if (absl::Status status = FinishHeader(); !status.ok()) return status;
-    if (piece.size() > limits_.header_name_bytes_max - name_.size()) {
+    const absl::string_view name = line.substr(0, line.find(':'));
+    if (name.size() > limits_.header_name_bytes_max) {
       return TooLarge("a header name", limits_.header_name_bytes_max);
     }
-    name_.append(piece.data(), piece.size());
-    return absl::OkStatus();
-  }
-
-  absl::Status HeaderValue(absl::string_view piece) {
-    is_in_value_ = true;
-    if (piece.size() > limits_.header_value_bytes_max - value_.size()) {
-      return TooLarge(absl::StrCat("the value of ", absl::CHexEscape(name_)),
+    if (name.size() == line.size())
+      return Malformed("a header without a colon");
+    if (!IsToken(name)) {
+      return Malformed(absl::StrCat("\"", absl::CHexEscape(name),
+                                    "\" is not a header name"));
+    }
+    line.remove_prefix(name.size() + 1);
+    // First, because StripAsciiWhitespace removes some control characters.
+    if (!IsFieldValue(line)) {
+      return Malformed(absl::StrCat("control characters in header ", name));
+    }
+    const absl::string_view value = absl::StripAsciiWhitespace(line);
+    if (value.size() > limits_.header_value_bytes_max) {
+      return TooLarge(absl::StrCat("the value of ", name),
                       limits_.header_value_bytes_max);
     }
-    value_.append(piece.data(), piece.size());
+    headers_.Add(name, value);
     return absl::OkStatus();
   }
 
-  // Stores the result of a callback. Returns 0 to continue or -1 to stop
-  // the syntax parser.
-  static int Keep(syntax::Parser* parser, absl::Status status) {
-    auto* machine = static_cast<Machine*>(parser->data);
-    machine->callback_status_ = std::move(status);
-    return machine->callback_status_.ok() ? 0 : -1;
-  }
-  static Machine& Self(syntax::Parser* parser) {
-    return *static_cast<Machine*>(parser->data);
-  }
-
-  static int OnUrl(syntax::Parser* parser, const char* at, size_t size) {
-    Machine& self = Self(parser);
-    if (size > self.limits_.target_bytes_max - self.target_.size()) {
-      return Keep(
-          parser,
-          WithAnswer(TooLarge("a target", self.limits_.target_bytes_max), 414));
+  // Checks the head as a whole.
+  absl::Status Complete() {
+    if (kind_ == Kind::kRequest) {
+      const bool is_connect = method_ == "CONNECT";
+      absl::Status status =
+          CheckRequestHeaders(minor_version_, is_connect, headers_);
+      // The target of CONNECT is "host:port".
+      if (!is_connect) status.Update(CheckTarget(target_));
+      if (!status.ok()) return status;
     }
-    self.target_.append(at, size);
-    return 0;
-  }
-  static int OnReason(syntax::Parser* parser, const char* at, size_t size) {
-    Self(parser).reason_.append(at, size);  // bounded by head_bytes_max
-    return 0;
-  }
-  static int OnHeaderField(syntax::Parser* parser, const char* at,
-                           size_t size) {
-    return Keep(parser, Self(parser).HeaderField({at, size}));
-  }
-  static int OnHeaderValue(syntax::Parser* parser, const char* at,
-                           size_t size) {
-    return Keep(parser, Self(parser).HeaderValue({at, size}));
-  }
-  static int OnHeadersComplete(syntax::Parser* parser) {
-    Machine& self = Self(parser);
-    if (int stop = Keep(parser, self.FinishHeader()); stop != 0) return stop;
-    self.is_complete_ = true;
-    // Without a pause, the parser would check the framing. Complete does that.
-    return syntax::Pause(*parser);
+    const absl::StatusOr<Framing> framing =
+        kind_ == Kind::kRequest
+            ? RequestFraming(minor_version_, headers_)
+            : ResponseFraming(status_, minor_version_, headers_,
+                              answers_head_request_);
+    if (!framing.ok()) return framing.status();
+    framing_ = *framing;
+    state_ = State::kDone;
+    return absl::OkStatus();
   }
 
-  static constexpr syntax::Settings MakeSettings() {
-    syntax::Settings settings = {};
-    settings.on_url = &Machine::OnUrl;
-    settings.on_status = &Machine::OnReason;
-    settings.on_header_field = &Machine::OnHeaderField;
-    settings.on_header_value = &Machine::OnHeaderValue;
-    settings.on_headers_complete = &Machine::OnHeadersComplete;
-    return settings;
-  }
-  static const syntax::Settings kSettings;
-
-  const Kind kind_;
-  const Limits limits_;
-  syntax::Parser parser_;
-  State state_ = State::kReading;
+  Kind kind_;
+  Limits limits_;
+  State state_ = State::kFirstLine;
   bool answers_head_request_ = false;
 
   std::string prefix_;     // the first kQuotedBytes bytes
   size_t head_bytes_ = 0;  // bytes read so far
-  size_t line_bytes_ = 0;  // bytes of the current line, with its CR
-  size_t lines_ = 0;       // number of complete lines
-  char previous_ = '\0';   // the previous byte
-  bool is_complete_ =
-      false;  // the syntax parser has also found the end of the head
-  absl::Status callback_status_;
+  std::string line_;       // that is not complete yet
 
-  std::string name_;
-  std::string value_;
-  bool is_in_value_ = false;
-
+  std::string method_;
   std::string target_;
+  int status_ = 0;
   std::string reason_;
+  int minor_version_ = 0;
   Headers headers_;
   Framing framing_;
 };
-
-constexpr syntax::Settings HeadParser::Machine::kSettings = MakeSettings();
 
 HeadParser::HeadParser(Kind kind, const Limits& limits)
     : machine_(std::make_unique<Machine>(kind, limits)) {}

@@ -232,6 +232,7 @@ TEST(HeadParserTest, MalformedHeadsAreRefused) {
            "SOURCE / ICE/1.0\r\n\r\n"s,
            "GET / FTP/1.1\r\n\r\n"s,
            "GET x HTTP/1.1\r\nHost: a\r\n\r\n"s,
+           "GET ://a/ HTTP/1.1\r\nHost: a\r\n\r\n"s,
            "GET /%4 HTTP/1.1\r\nHost: a\r\n\r\n"s,
            "GET /%zz HTTP/1.1\r\nHost: a\r\n\r\n"s,
            "GET http://a/b HTTP/1.1\r\n\r\n"s,

@@ -9,8 +9,7 @@ namespace rafthttp::http1 {
 // Limits on what one peer can make us store or read. Every length from the wire
 // is checked against a limit before it is used.
 struct Limits {
-  // The heads that etcd sends are shorter than 1 KiB. The longest part is a
-  // list of peer URLs. http-parser has its own limit of 80 KiB.
+  // etcd's heads have less than 1 KiB, unless a member has many peer URLs.
   size_t head_bytes_max = 64 << 10;
   // etcd sends about ten headers.
   size_t headers_max = 128;
