@@ -90,10 +90,12 @@ class UvByteStream::DetachedSocket final : public DetachedStream {
   }
 
   absl::StatusOr<std::unique_ptr<ByteStream>> Attach(EventLoop& loop) override {
-    auto* const uv_loop = dynamic_cast<UvLoop*>(&loop);
-    CHECK(uv_loop != nullptr);
+#ifdef __cpp_rtti
+    CHECK(dynamic_cast<UvLoop*>(&loop) != nullptr);
+#endif
     CHECK(socket_ >= 0);
-    return FromSocket(*uv_loop, std::exchange(socket_, -1), options_);
+    return FromSocket(static_cast<UvLoop&>(loop), std::exchange(socket_, -1),
+                      options_);
   }
 
  private:

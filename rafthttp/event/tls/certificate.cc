@@ -233,9 +233,9 @@ absl::Time Certificate::not_after() const {
 }
 
 bool Certificate::HasKeyOf(const Certificate& other) const {
-  const ScopedOpensslErrors errors;
-  return EVP_PKEY_eq(X509_get0_pubkey(get()), X509_get0_pubkey(other.get())) ==
-         1;
+  return KeyAlgorithmOf(get()) == KeyAlgorithmOf(other.get()) &&
+         BytesOf(X509_get0_pubkey_bitstr(get())) ==
+             BytesOf(X509_get0_pubkey_bitstr(other.get()));
 }
 
 bool Certificate::is_authority() const {

@@ -132,7 +132,8 @@ bool HasPolicyTwice(const X509* x509, bool* is_broken) {
   const auto policies = ReadExtension<CERTIFICATEPOLICIES>(
       x509, NID_certificate_policies, is_broken);
   std::set<absl::string_view> seen;
-  for (int i = 0; i < sk_POLICYINFO_num(policies.get()); ++i) {
+  for (int i = 0; i < static_cast<int>(sk_POLICYINFO_num(policies.get()));
+       ++i) {
     const ASN1_OBJECT* const id =
         sk_POLICYINFO_value(policies.get(), i)->policyid;
     if (!seen.insert(NumberOf(id)).second) return true;
@@ -159,7 +160,7 @@ bool HasWrongMask(const X509* x509, bool* is_broken) {
   if (constraints == nullptr) return false;
   for (const auto* const list :
        {constraints->permittedSubtrees, constraints->excludedSubtrees}) {
-    for (int i = 0; i < sk_GENERAL_SUBTREE_num(list); ++i) {
+    for (int i = 0; i < static_cast<int>(sk_GENERAL_SUBTREE_num(list)); ++i) {
       const GENERAL_NAME* const name = sk_GENERAL_SUBTREE_value(list, i)->base;
       if (name->type != GEN_IPADD) continue;
       const absl::string_view range = BytesOf(name->d.iPAddress);

@@ -38,6 +38,7 @@ struct OpensslFree {
   void operator()(X509* p) const { X509_free(p); }
   void operator()(X509_CRL* p) const { X509_CRL_free(p); }
   void operator()(X509_EXTENSION* p) const { X509_EXTENSION_free(p); }
+  void operator()(X509_NAME* p) const { X509_NAME_free(p); }
 };
 
 // Owns an OpenSSL object.

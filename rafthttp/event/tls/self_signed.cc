@@ -42,7 +42,7 @@ void AddExtension(X509* certificate, int nid, const std::string& value) {
   X509V3_CTX context;
   X509V3_set_ctx(&context, certificate, certificate, nullptr, nullptr, 0);
   const OpensslPtr<X509_EXTENSION> extension(
-      X509V3_EXT_conf_nid(nullptr, &context, nid, value.c_str()));
+      X509V3_EXT_nconf_nid(nullptr, &context, nid, value.c_str()));
   CHECK(extension != nullptr);
   X509_add_ext(certificate, extension.get(), -1);
 }
@@ -59,10 +59,12 @@ OpensslPtr<X509> NewCertificate(EVP_PKEY* key,
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(x509), number >> 1);
   X509_gmtime_adj(X509_getm_notBefore(x509), 0);
   X509_gmtime_adj(X509_getm_notAfter(x509), kYearSeconds);
-  X509_NAME* const name = X509_get_subject_name(x509);
+  const OpensslPtr<X509_NAME> name(X509_NAME_new());
   const unsigned char organization[] = "rafthttp";
-  X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, organization, -1, -1, 0);
-  X509_set_issuer_name(x509, name);
+  X509_NAME_add_entry_by_txt(name.get(), "O", MBSTRING_ASC, organization, -1,
+                             -1, 0);
+  X509_set_subject_name(x509, name.get());
+  X509_set_issuer_name(x509, name.get());
   X509_set_pubkey(x509, key);
   AddExtension(x509, NID_key_usage, "critical,digitalSignature");
   AddExtension(x509, NID_ext_key_usage, "serverAuth,clientAuth");

@@ -73,7 +73,7 @@ Verdict CheckValidity(const Certificate& certificate, absl::Time now) {
   const X509* const x509 = certificate.get();
   const int extensions = HasExtensions(x509) ? X509_get_ext_count(x509) : 0;
   for (int i = 0; i < extensions; ++i) {
-    X509_EXTENSION* const extension = X509_get_ext(x509, i);
+    auto* const extension = X509_get_ext(x509, i);
     const ASN1_OBJECT* const id = X509_EXTENSION_get_object(extension);
     if (X509_EXTENSION_get_critical(extension) != 0 &&
         !IsKnownExtension(x509, OBJ_obj2nid(id))) {

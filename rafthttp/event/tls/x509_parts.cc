@@ -21,7 +21,8 @@ const X509_ALGOR* KeyParametersOf(const X509* x509) {
 absl::string_view BytesOf(const X509_NAME* name) {
   const unsigned char* bytes = nullptr;
   size_t size = 0;
-  X509_NAME_get0_der(name, &bytes, &size);
+  // Older versions of BoringSSL take no const name.
+  X509_NAME_get0_der(const_cast<X509_NAME*>(name), &bytes, &size);
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
