@@ -309,7 +309,7 @@ bool MessageView::is_link_heartbeat() const {
   return type == raftpb::MsgHeartbeat && from == 0 && to == 0;
 }
 
-void MessageView::CopyTo(raftpb::Message* message) const {
+[[gnu::flatten]] void MessageView::CopyTo(raftpb::Message* message) const {
   message->Clear();
   if (has(kType)) {
     if (raftpb::MessageType_IsValid(type)) {

@@ -148,7 +148,7 @@ size_t OutgoingBatch::FrameBytesMax(const MessageView& message) {
   return bytes > kFrameBytesMax ? 0 : bytes;
 }
 
-bool OutgoingBatch::Encode(const MessageView& message) {
+[[gnu::flatten]] bool OutgoingBatch::Encode(const MessageView& message) {
   const size_t room = FrameBytesMax(message);
   if (room == 0) return false;
 

@@ -47,7 +47,14 @@ constexpr size_t kEntryBytes =
 
 // How much memory a message needs while it waits for Raft.
 size_t BytesOf(const codec::MessageView& message) {
-  return codec::TotalBytes(message) + message.entries.size() * kEntryBytes;
+  size_t bytes = message.entries.size() * kEntryBytes;
+  if (!message.encoded.empty()) return bytes + message.encoded.size();
+  // The exact size of the numbers would take long to compute.
+  constexpr size_t kNumbersBytes = 20;
+  for (const codec::EntryView& entry : message.entries)
+    bytes += entry.data.size();
+  return bytes + kNumbersBytes + message.context.size() +
+         message.snapshot.size();
 }
 size_t BytesOf(const raftpb::Message& message) {
   return codec::TotalBytes(message) +

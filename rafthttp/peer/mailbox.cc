@@ -100,7 +100,7 @@ bool Mailbox::AcceptLast(Lane lane, codec::OutgoingMessages& messages) {
   return is_accepted;
 }
 
-bool Mailbox::Put(raftpb::Message&& message) {
+[[gnu::flatten]] bool Mailbox::Put(raftpb::Message&& message) {
   room_->mutex.AssertHeld();
   const Lane lane = PreferredLane(raftpb::TypeNumber(message));
   codec::OutgoingMessages& messages = MessagesOf(lane);
