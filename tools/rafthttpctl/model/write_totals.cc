@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "tools/kubernetes/key.h"
 #include "tools/rafthttpctl/model/key_sketch.h"
 
@@ -10,6 +12,14 @@ namespace rafthttpctl {
 namespace {
 
 constexpr size_t kTotalsMax = 1000;
+
+std::string LabelValue(const std::string& text) {
+  return absl::StrCat(
+      "\"",
+      absl::StrReplaceAll(text,
+                          {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}}),
+      "\"");
+}
 
 }  // namespace
 
@@ -27,29 +37,24 @@ void WriteTotals::Add(std::string_view key, uint64_t bytes,
   total.bytes += bytes;
 }
 
-std::vector<prometheus::MetricFamily> WriteTotals::Collect() const {
-  std::vector<prometheus::MetricFamily> families = {
-      {"rafthttpctl_entries_total",
-       "Entries that write to etcd's keys.",
-       prometheus::MetricType::Counter,
-       {}},
-      {"rafthttpctl_entry_bytes_total",
-       "The size of these entries.",
-       prometheus::MetricType::Counter,
-       {}}};
-  for (const auto& [place, total] : totals_) {
-    const auto& [resource, name_space, writer] = place;
-    const std::vector<prometheus::ClientMetric::Label> labels = {
-        {"resource", resource}, {"namespace", name_space}, {"writer", writer}};
-    for (const bool is_bytes : {false, true}) {
-      prometheus::ClientMetric metric;
-      metric.label = labels;
-      metric.counter.value =
-          static_cast<double>(is_bytes ? total.bytes : total.entries);
-      families[is_bytes].metric.push_back(std::move(metric));
+std::string WriteTotals::MetricsText() const {
+  std::string text;
+  const auto add = [&](const char* name, const char* help,
+                       uint64_t Total::*count) {
+    absl::StrAppend(&text, "# HELP ", name, " ", help, "\n# TYPE ", name,
+                    " counter\n");
+    for (const auto& [place, total] : totals_) {
+      const auto& [resource, name_space, writer] = place;
+      absl::StrAppend(&text, name, "{namespace=", LabelValue(name_space),
+                      ",resource=", LabelValue(resource),
+                      ",writer=", LabelValue(writer), "} ", total.*count, "\n");
     }
-  }
-  return families;
+  };
+  add("rafthttpctl_entries_total", "Entries that write to etcd's keys.",
+      &Total::entries);
+  add("rafthttpctl_entry_bytes_total", "The size of these entries.",
+      &Total::bytes);
+  return text;
 }
 
 }  // namespace rafthttpctl

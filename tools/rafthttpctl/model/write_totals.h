@@ -6,10 +6,6 @@
 #include <string>
 #include <string_view>
 #include <tuple>
-#include <vector>
-
-#include "prometheus/collectable.h"
-#include "prometheus/metric_family.h"
 
 namespace rafthttpctl {
 
@@ -17,13 +13,14 @@ namespace rafthttpctl {
 // namespace and program.
 //
 // Bounds: 1,000 series; later ones are counted as resource "(others)".
-class WriteTotals final : public prometheus::Collectable {
+class WriteTotals {
  public:
   // `writer` may be empty.
   void Add(std::string_view key, uint64_t bytes, const std::string& writer);
 
-  // prometheus::Collectable:
-  std::vector<prometheus::MetricFamily> Collect() const override;
+  // Returns Prometheus' text format. We write it ourselves, because Debian has
+  // no static prometheus-cpp.
+  std::string MetricsText() const;
 
  private:
   struct Total {

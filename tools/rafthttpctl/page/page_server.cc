@@ -9,7 +9,6 @@
 #include "absl/time/clock.h"
 #include "rafthttp/event/byte_stream.h"
 #include "rafthttp/event/uv_listener.h"
-#include "rafthttp/stats/metrics_text.h"
 #include "tools/rafthttpctl/page/page.h"
 #include "tools/rafthttpctl/record/record.h"
 
@@ -113,8 +112,9 @@ void PageServer::Serve(std::unique_ptr<Exchange> exchange) {
   }
   if (exchange->path() == "/metrics") {
     exchange
-        ->Respond(200, {{"Content-Type", rafthttp::kMetricsContentType}},
-                  rafthttp::MetricsText(writes_))
+        ->Respond(
+            200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}},
+            writes_.MetricsText())
         .IgnoreError();
     return;
   }
