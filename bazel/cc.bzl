@@ -4,6 +4,7 @@ load("@rules_cc//cc:defs.bzl", _binary = "cc_binary", _library = "cc_library", _
 load("//bazel:joined.bzl", "joined")
 
 _COPTS = [
+    "-std=c++20",
     # We catch the exceptions of std::thread and of the embedder, also in a
     # workspace that is built with -fno-exceptions.
     "-fexceptions",

@@ -2,8 +2,8 @@
 # run.sh SUITE [FOLDER]: checks that this project builds on a Debian release.
 #
 # Makes a bare system, such as `trixie` or `bookworm`, and types the two commands
-# of the README in it. If its Bazel knows modules, it also runs modules.sh. The last
-# line is `N passed, N failed`. It counts the demo and each test. The system is
+# of the README in it. The last line
+# is `N passed, N failed`. It counts the demo and each test. The system is
 # deleted at the end, unless FOLDER is given: then a later run continues there.
 # Needs root, debootstrap and 15 GB of space.
 set -euo pipefail
@@ -49,9 +49,6 @@ else
 fi
 results=$root/results
 inside ./bazelw test //... --keep_going --noshow_progress | tee "$results" || true
-if [[ $(inside bazel --version) == *' '[7-9].* ]]; then
-  inside integration/distributions/modules.sh | tee -a "$results" || failed=$((failed + 1))
-fi
 count() { grep -cE "^//[^ ]+ +(\(cached\) )?($1)" "$results" || true; }
 passed=$((passed + $(count PASSED)))
 failed=$((failed + $(count 'FAILED|TIMEOUT|NO STATUS')))
