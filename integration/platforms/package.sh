@@ -8,7 +8,7 @@ set -euo pipefail
 cd bazel-bin/tools/rafthttpctl
 archive=$(grep -o 'rafthttpctl-.*\.tar\.gz' SHA256SUMS)
 check "the checksums are right" sha256sum --check SHA256SUMS
-check "the program has at most 22 MB" test "$(stat -Lc %s static/rafthttpctl)" -le 22000000
+check "the program has at most 22 MiB" test "$(stat -Lc %s static/rafthttpctl)" -le $((22 << 20))
 if [ "$(id -u)" -ne 0 ]; then
   echo "SKIPPED: the tests of the package need root, for chroot"
   exit

@@ -33,7 +33,7 @@ void SetCompareValue(const Compare& compare, Json& item) {
 }
 
 Json CompareItem(const Compare& compare) {
-  Json item = Json::object();
+  Json item = ObjectWithRoom(4);
   SetBytes(item, "key", compare.key());
   SetBytesIfAny(item, "rangeEnd", compare.range_end());
   item["target"] =

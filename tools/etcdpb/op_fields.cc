@@ -11,9 +11,14 @@ namespace rafthttpctl {
 
 using Json = ::nlohmann::ordered_json;
 
+Json ObjectWithRoom(size_t fields) {
+  Json json = Json::object();
+  json.get_ref<Json::object_t&>().reserve(fields);
+  return json;
+}
+
 Json OpOfKind(absl::string_view kind) {
-  Json op = Json::object();
-  op.get_ref<Json::object_t&>().reserve(4);
+  Json op = ObjectWithRoom(6);
   op["kind"] = std::string(kind);
   return op;
 }

@@ -1,6 +1,7 @@
 #ifndef TOOLS_ETCDPB_OP_FIELDS_H_
 #define TOOLS_ETCDPB_OP_FIELDS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -11,6 +12,9 @@ namespace rafthttpctl {
 
 // Functions that write the fields of an `op` object. They encode every string
 // as valid UTF-8, so the JSON can always be serialized.
+
+// Returns an empty object. Without room, it copies all fields when it grows.
+nlohmann::ordered_json ObjectWithRoom(size_t fields);
 
 // Returns an op with only the field `kind`.
 nlohmann::ordered_json OpOfKind(absl::string_view kind);

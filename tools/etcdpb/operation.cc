@@ -67,12 +67,24 @@ Json Unknown(absl::string_view data, const OperationOptions& options,
   return op;
 }
 
+void KeepOnlyWrites(etcdserverpb::InternalRaftRequest& request) {
+  if (request.has_put()) request.mutable_put()->clear_value();
+  if (!request.has_txn()) return;
+  etcdserverpb::TxnRequest& txn = *request.mutable_txn();
+  for (etcdserverpb::RequestOp& part : *txn.mutable_success()) {
+    if (part.has_request_put()) part.mutable_request_put()->clear_value();
+  }
+  if (txn.failure_size() == 1 && txn.failure(0).has_request_range())
+    txn.clear_failure();
+}
+
 Json NormalOp(absl::string_view data, const OperationOptions& options) {
   if (data.empty()) return OpOfKind("empty");
   etcdserverpb::InternalRaftRequest internal;
   const absl::Status status = Parse(data, internal);
   std::optional<Json> op;
   if (status.ok()) {
+    if (options.only_writes) KeepOnlyWrites(internal);
     op = InternalRequestOp(internal, options.show_secrets);
   } else if (etcdserverpb::Request v2;
              absl::IsDataLoss(status) && Parse(data, v2).ok()) {

@@ -16,6 +16,9 @@ inline constexpr char kRedacted[] = "(redacted)";
 struct OperationOptions {
   // Whether to show secrets instead of kRedacted.
   bool show_secrets = false;
+  // For views that only count writes: the values of puts may be empty, and the
+  // `failure` of a transaction may lack its reads.
+  bool only_writes = false;
 };
 
 // Returns the operation in an entry of etcd's log as JSON: the `op` field of a

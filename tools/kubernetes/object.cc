@@ -21,8 +21,10 @@ constexpr absl::string_view kCbor = "\xd9\xd9\xf7";
 constexpr absl::string_view kEncrypted = "k8s:enc:";
 
 std::optional<Object> FromProtobuf(absl::string_view value) {
-  Unknown unknown;
-  AnyObject any;
+  // These keep their memory for the next object.
+  thread_local Unknown unknown;
+  thread_local AnyObject any;
+  thread_local PodSpec pod;
   if (!unknown.ParseFromArray(value.data(), static_cast<int>(value.size())) ||
       !any.ParseFromString(unknown.raw())) {
     return std::nullopt;
@@ -39,6 +41,7 @@ std::optional<Object> FromProtobuf(absl::string_view value) {
       object.owner = absl::StrCat(owner.kind(), " ", owner.name());
     }
   }
+  object.managers.reserve(static_cast<size_t>(meta.managed_fields_size()));
   for (const Managed& managed : meta.managed_fields()) {
     object.managers.push_back({.name = managed.manager(),
                                .operation = managed.operation(),
@@ -47,10 +50,8 @@ std::optional<Object> FromProtobuf(absl::string_view value) {
                                .seconds = managed.time().seconds(),
                                .fields_bytes = managed.fields_v1().size()});
   }
-  if (object.kind == "Pod") {
-    Pod pod;
-    if (pod.ParseFromString(unknown.raw()))
-      object.node = pod.spec().node_name();
+  if (object.kind == "Pod" && pod.ParseFromString(any.spec())) {
+    object.node = pod.node_name();
   }
   return object;
 }

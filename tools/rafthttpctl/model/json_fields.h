@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/numbers.h"
 #include "nlohmann/json.hpp"
@@ -13,7 +14,7 @@ namespace rafthttpctl {
 // one of another type, reads as empty or 0.
 
 inline std::string TextOf(const nlohmann::ordered_json& record,
-                          const char* name) {
+                          std::string_view name) {
   const auto found = record.find(name);
   return found != record.end() && found->is_string() ? found->get<std::string>()
                                                      : std::string();
@@ -21,7 +22,7 @@ inline std::string TextOf(const nlohmann::ordered_json& record,
 
 // Numbers above 2^53 are strings.
 inline uint64_t NumberOf(const nlohmann::ordered_json& record,
-                         const char* name) {
+                         std::string_view name) {
   const auto found = record.find(name);
   uint64_t number = 0;
   if (found == record.end()) return 0;
@@ -37,7 +38,7 @@ inline uint64_t NumberOf(const nlohmann::ordered_json& record,
   return number;
 }
 
-inline bool IsSet(const nlohmann::ordered_json& record, const char* name) {
+inline bool IsSet(const nlohmann::ordered_json& record, std::string_view name) {
   const auto found = record.find(name);
   return found != record.end() && found->is_boolean() && found->get<bool>();
 }

@@ -391,14 +391,15 @@ void Traffic::AddOperation(absl::Time time, const Json& op, uint64_t bytes,
   // The keys of a transaction share its size.
   const std::string writer = TextOf(object, "writer");
   const std::string owner = owners_.FirstOwner(object);
-  uint64_t keys = 0;
-  ForEachKey(op, [&keys](const std::string&) { ++keys; });
-  ForEachKey(op, [&](const std::string& key) {
-    keys_.Add(time, key, bytes / keys, writer, owner);
-    if (write_totals_ != nullptr) write_totals_->Add(key, bytes / keys, writer);
-  });
+  std::vector<std::string> keys;
+  ForEachKey(op, [&keys](const std::string& key) { keys.push_back(key); });
+  for (const std::string& key : keys) {
+    const uint64_t share = bytes / keys.size();
+    keys_.Add(time, key, share, writer, owner);
+    if (write_totals_ != nullptr) write_totals_->Add(key, share, writer);
+  }
   // Leases and other operations without a key appear among the keys.
-  if (keys == 0 && !kind.empty()) {
+  if (keys.empty() && !kind.empty()) {
     keys_.Add(time,
               absl::StrCat("(", absl::StrReplaceAll(kind, {{"_", " "}}), ")"),
               bytes);

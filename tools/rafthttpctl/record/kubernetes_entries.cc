@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "raftpb/message_type.h"
+#include "tools/etcdpb/op_fields.h"
 #include "tools/etcdpb/operation.h"
 #include "tools/etcdpb/raft_internal.pb.h"
 #include "tools/etcdpb/rpc.pb.h"
@@ -34,8 +35,10 @@ void Set(Json& json, const char* name, const std::string& text) {
 
 Json JsonOf(const Change& change, const std::string& key) {
   const kubernetes::Object& object = change.object;
-  const kubernetes::KeyParts parts = kubernetes::SplitKey(key);
-  Json json = Json::object();
+  const kubernetes::KeyParts parts = object.kind.empty() || object.name.empty()
+                                         ? kubernetes::SplitKey(key)
+                                         : kubernetes::KeyParts();
+  Json json = ObjectWithRoom(9);
   Set(json, "verb", std::string(kVerbs[change.verb]));
   Set(json, "kind", object.kind);
   if (object.kind.empty()) Set(json, "resource", parts.resource);

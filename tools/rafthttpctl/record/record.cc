@@ -9,6 +9,7 @@
 #include "rafthttp/base/ids.h"
 #include "rafthttp/base/utf8.h"
 #include "raftpb/message_type.h"
+#include "tools/etcdpb/op_fields.h"
 #include "tools/etcdpb/operation.h"
 #include "tools/etcdpb/terminal_text.h"
 #include "tools/rafthttpctl/record/json_reader.h"
@@ -55,13 +56,6 @@ Uses UsesOf(int32_t type) {
     default:
       return {};
   }
-}
-
-// An ordered_json moves all its fields when it grows.
-Json ObjectWithRoom(size_t fields) {
-  Json json = Json::object();
-  json.get_ref<Json::object_t&>().reserve(fields);
-  return json;
 }
 
 std::string Hex(uint64_t id) { return MemberId(id).ToHex(); }
@@ -163,6 +157,13 @@ bool IsEmpty(const raftpb::Snapshot& snapshot) {
          state.learners_next().empty();
 }
 
+void AddObject(const raftpb::Entry& entry, const RecordOptions& options,
+               Json& json) {
+  if (options.objects == nullptr) return;
+  Json object = options.objects->Describe(entry);
+  if (object.is_object()) json["kubernetes"] = std::move(object);
+}
+
 }  // namespace
 
 absl::StatusOr<PayloadMode> ParsePayloadMode(absl::string_view text) {
@@ -191,6 +192,11 @@ Json EntryJson(const raftpb::Entry& entry, const RecordOptions& options) {
   json["term"] = JsonNumber(entry.term());
   json["type"] = EntryTypeName(entry);
   json["bytes"] = entry.ByteSizeLong();
+  if (options.objects != nullptr && options.only_writes) {
+    json["op"] = OperationJson(entry, {.only_writes = true});
+    AddObject(entry, options, json);
+    return json;
+  }
   Json op = options.entries != nullptr
                 ? options.entries->Decode(entry)
                 : OperationJson(entry, OperationOptions());
@@ -207,10 +213,7 @@ Json EntryJson(const raftpb::Entry& entry, const RecordOptions& options) {
     if (options.payload == PayloadMode::kNone) DropPayload(&op);
     json["op"] = std::move(op);
   }
-  if (options.objects != nullptr) {
-    Json object = options.objects->Describe(entry);
-    if (object.is_object()) json["kubernetes"] = std::move(object);
-  }
+  AddObject(entry, options, json);
   switch (options.payload) {
     case PayloadMode::kNone:
       break;

@@ -46,6 +46,8 @@ struct RecordOptions {
   std::shared_ptr<KubernetesEntries> objects;
   // Whether to show the values of these objects. They hold passwords.
   bool shows_objects = false;
+  // See OperationOptions. Only for records that are neither printed nor stored.
+  bool only_writes = false;
 };
 
 // A raft message and its origin.

@@ -52,11 +52,13 @@ class Printer {
   // Null for none.
   void set_recorder(std::unique_ptr<Recorder> recorder) {
     recorder_ = std::move(recorder);
+    ChooseDetail();
   }
   Recorder* recorder() { return recorder_.get(); }
   // Passes all records to `view` instead of the output.
   void set_view(std::function<void(const nlohmann::ordered_json&)> view) {
     view_ = std::move(view);
+    ChooseDetail();
   }
   // True until something is printed.
   bool is_empty() const { return is_empty_; }
@@ -72,6 +74,11 @@ class Printer {
   uint64_t messages() const { return messages_; }
 
  private:
+  // A view only counts writes, so it needs less than a recording or a filter.
+  void ChooseDetail() {
+    options_.record.only_writes =
+        view_ && recorder_ == nullptr && key_prefix().empty();
+  }
   // Counts the record of a message and prints it, unless the filter removes all
   // its keys.
   void CountAndPrint(nlohmann::ordered_json record, absl::string_view type,
@@ -81,7 +88,7 @@ class Printer {
   static std::string KindOf(const nlohmann::ordered_json& entry);
 
   Output& output_;
-  const Options options_;
+  Options options_;
   const Filter filter_;
   const absl::Time started_at_;
   std::unique_ptr<Recorder> recorder_;

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -110,6 +111,24 @@ TEST_F(PrinterTest, MessagesThatAreFilteredDoNotCount) {
   ASSERT_EQ(lines.size(), 2u);
   EXPECT_EQ(Json::parse(lines[0])["type"], "MsgApp");
   EXPECT_EQ(Json::parse(lines[1])["byType"].dump(), R"({"MsgApp":1})");
+}
+
+// In top, a key starts the recording.
+TEST_F(PrinterTest, ValuesAreDecodedOnlyForARecording) {
+  Printer::Options options;
+  options.record.objects = std::make_shared<KubernetesEntries>();
+  LinesOf(options, [&](Printer& printer) {
+    Json op;
+    printer.set_view(
+        [&](const Json& record) { op = record["entries"][0]["op"]; });
+    printer.PrintMessage(InputOf(Append()));
+    EXPECT_EQ(op["key"], "k");
+    EXPECT_EQ(op["value"], "");
+    printer.set_recorder(
+        *Recorder::Create({.path = testing::TempDir() + "/values"}));
+    printer.PrintMessage(InputOf(Append()));
+    EXPECT_EQ(op["value"], "v");
+  });
 }
 
 // So a source that fails at once is noticed, although etcd has answered.
