@@ -177,6 +177,8 @@ std::vector<KeySketch::Row> KeySketch::Hottest(absl::Time now, bool since_start,
     }
     open.push_back(node);
   }
+  // Nobody writes now, so only the totals say something.
+  if (total.recent == 0) since_start = true;
   // The counts since the start decide which rows there are, so that these
   // change rarely. A storm that has just begun gets its row at once.
   const auto is_heavy = [&](const Weight& weight) {

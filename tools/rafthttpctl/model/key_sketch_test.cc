@@ -141,5 +141,18 @@ TEST(KeySketchTest, FindsAHotKeyAmongMillions) {
   EXPECT_LE(rows[0].entries - rows[0].error, 100'000u);
 }
 
+TEST(KeySketchTest, AnIdleClusterShowsItsTotals) {
+  KeySketch sketch;
+  const absl::Time start = absl::FromUnixSeconds(1'700'000'000);
+  for (int i = 0; i < 100; ++i) {
+    sketch.Add(start, absl::StrCat("/registry/events/a/", i), 500);
+    sketch.Add(start, absl::StrCat("/registry/pods/a/", i), 5000);
+  }
+  const auto rows =
+      sketch.Hottest(start + absl::Hours(1), /*since_start=*/false, 20);
+  ASSERT_EQ(rows.size(), 2u);
+  EXPECT_EQ(rows[0].prefix, "/registry/pods/a/");
+}
+
 }  // namespace
 }  // namespace rafthttpctl
