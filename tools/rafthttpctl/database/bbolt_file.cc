@@ -12,6 +12,8 @@
 // changes while the tree refers to it, but it may be used again after that.
 #include "tools/rafthttpctl/database/bbolt_file.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -146,6 +148,7 @@ class BboltFile::Walk {
       VisitLeaf(page);
       return true;
     }
+    AskForChildren(page);
     for (size_t i = page.count(); i-- > 0;) {
       if (last_ && page.Key(i) >= *last_) continue;
       if (!Run(page.Child(i), page.Key(i), until, depth + 1)) return false;
@@ -169,6 +172,18 @@ class BboltFile::Walk {
   uint64_t used_bytes() const { return used_bytes_; }
 
  private:
+  // Asks for whole blocks, because we need all their pages sooner or later.
+  void AskForChildren(const Page& branch) const {
+    constexpr uint64_t kBlockBytes = 128 << 10;
+    std::optional<uint64_t> last;
+    for (size_t i = branch.count(); file_.descriptor_ >= 0 && i-- > 0;) {
+      const uint64_t block = branch.Child(i) * file_.page_bytes_ / kBlockBytes;
+      if (std::exchange(last, block) == block) continue;
+      posix_fadvise(file_.descriptor_, static_cast<off_t>(block * kBlockBytes),
+                    kBlockBytes, POSIX_FADV_WILLNEED);
+    }
+  }
+
   BboltFile& file_;
   const absl::string_view bucket_;
   const Visit visit_;

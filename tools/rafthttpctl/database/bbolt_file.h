@@ -37,6 +37,9 @@ class BboltFile {
       absl::FunctionRef<void(absl::string_view bucket, absl::string_view key,
                              absl::string_view value)>;
   absl::StatusOr<uint64_t> VisitBackwards(Visit visit);
+  // With a descriptor of the same file, VisitBackwards asks the kernel for
+  // pages before it needs them. The kernel itself reads ahead only forwards.
+  void set_descriptor(int descriptor) { descriptor_ = descriptor; }
 
  private:
   class Walk;
@@ -50,6 +53,7 @@ class BboltFile {
   std::optional<std::string> FindInTree(uint64_t page, absl::string_view key);
 
   rafthttp::snap::File* file_;
+  int descriptor_ = -1;
   uint64_t page_bytes_ = 0;
   uint64_t bytes_ = 0;
   uint64_t root_ = 0;

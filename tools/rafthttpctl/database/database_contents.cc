@@ -1,5 +1,8 @@
 #include "tools/rafthttpctl/database/database_contents.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -181,6 +184,8 @@ absl::StatusOr<Json> ReadDatabase(const std::string& path) {
     return absl::InvalidArgumentError(
         absl::StrCat(path, " is no database of etcd"));
   }
+  const int descriptor = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  (*bbolt)->set_descriptor(descriptor);
   DatabaseContents contents;
   Json alarms = Json::array();
   uint64_t newest = 0;
@@ -201,6 +206,7 @@ absl::StatusOr<Json> ReadDatabase(const std::string& path) {
                      /*is_deletion=*/revision.size() > kRevisionBytes,
                      revision.size() + value.size() + kElementBytes);
       });
+  if (descriptor >= 0) close(descriptor);
   // It may have grown meanwhile.
   const auto size = (*file)->Size();
   if (!size.ok()) return size.status();
