@@ -24,10 +24,10 @@
 #include "tools/rafthttpctl/decode/byte_text.h"
 #include "tools/rafthttpctl/decode/recognize.h"
 #include "tools/rafthttpctl/decode/snap_decode.h"
-#include "tools/rafthttpctl/wal/wal_reader.h"
 #include "tools/rafthttpctl/record/decode_again.h"
 #include "tools/rafthttpctl/record/record_splitter.h"
 #include "tools/rafthttpctl/view/text.h"
+#include "tools/rafthttpctl/wal/wal_reader.h"
 
 namespace rafthttpctl {
 
