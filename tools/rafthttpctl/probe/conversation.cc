@@ -1,7 +1,6 @@
 #include "tools/rafthttpctl/probe/conversation.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -10,8 +9,8 @@
 #include "absl/strings/str_split.h"
 #include "rafthttp/codec/big_endian.h"
 #include "rafthttp/codec/message_codec.h"
+#include "rafthttp/codec/message_fields.h"
 #include "rafthttp/codec/msgappv2_codec.h"
-#include "rafthttp/codec/wire_reader.h"
 #include "rafthttp/handshake/identity.h"
 #include "raftpb/raft.pb.h"
 
@@ -32,27 +31,17 @@ MemberId IdIn(absl::string_view text) {
   return MemberId::FromHex(text).value_or(MemberId());
 }
 
-// Reads the first three fields of a raftpb.Message or raftpb.Entry. etcd always
-// writes them, and they are numbers.
-std::optional<std::array<uint64_t, 3>> FirstNumbers(absl::string_view bytes) {
-  codec::WireReader reader(bytes);
-  std::array<uint64_t, 3> numbers;
-  for (uint32_t i = 0; i < numbers.size(); ++i) {
-    uint32_t tag = 0;
-    if (!reader.ReadTag(&tag) ||
-        tag != codec::WireTag(i + 1, codec::kWireVarint) ||
-        !reader.ReadVarint(&numbers[i])) {
-      return std::nullopt;
-    }
-  }
-  return numbers;
-}
-
 // Whether `bytes` begin with the size of a message and this message.
 bool BeginWithMessage(absl::string_view bytes) {
-  return bytes.size() > codec::kBigEndianBytes &&
-         codec::LoadBigEndian(bytes.data()) <= kMessageBytesMax &&
-         FirstNumbers(bytes.substr(codec::kBigEndianBytes)).has_value();
+  if (bytes.size() <= codec::kBigEndianBytes ||
+      codec::LoadBigEndian(bytes.data()) > kMessageBytesMax) {
+    return false;
+  }
+  MessageView message;
+  codec::Read(bytes.substr(codec::kBigEndianBytes), &message);
+  return message.has(MessageView::kType) &&
+         (message.is_link_heartbeat() ||
+          (message.to != 0 && message.from != 0));
 }
 
 // Returns the state of a "msgapp" stream before `frames`, if they show it. An
@@ -65,9 +54,10 @@ std::optional<codec::AppendState> StateBefore(absl::string_view frames) {
   }
   while (frames.size() > kHeadBytes && frames[0] == codec::kAppendFrame) {
     if (codec::LoadBigEndian(&frames[1]) > 0) {
-      const auto entry = FirstNumbers(frames.substr(kHeadBytes));
-      if (!entry || (*entry)[2] == 0) return std::nullopt;
-      return codec::AppendState{.term = (*entry)[1], .index = (*entry)[2] - 1};
+      codec::EntryView entry;
+      codec::Read(frames.substr(kHeadBytes), &entry);
+      if (entry.term == 0 || entry.index == 0) return std::nullopt;
+      return codec::AppendState{.term = entry.term, .index = entry.index - 1};
     }
     // Without entries, only the commit index follows.
     frames.remove_prefix(kHeadBytes);

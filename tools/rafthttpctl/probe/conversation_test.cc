@@ -117,6 +117,14 @@ TEST_F(ConversationTest, JoinsBetweenARequestAndItsResponse) {
   EXPECT_THAT(seen_, ElementsAre("sent msgapp 3 8"));
 }
 
+// etcd 3.7 leaves out fields that are not set, such as the type of an entry.
+TEST_F(ConversationTest, JoinsAtAnEntryWithoutAType) {
+  const auto number = [](char value) { return std::string(7, '\0') + value; };
+  Add(Conversation::kSent, Chunk(char{codec::kAppendFrame} + number(1) +
+                                 number(4) + "\x10\x03\x18\x09" + number(8)));
+  EXPECT_THAT(seen_, ElementsAre("sent msgapp 3 9"));
+}
+
 // A busy member writes whenever its buffer is full.
 TEST_F(ConversationTest, JoinsABurstThatIsCutAnywhere) {
   std::string burst(1, codec::kLinkHeartbeatFrame);
