@@ -8,6 +8,9 @@ _COPTS = [
     # We catch the exceptions of std::thread and of the embedder, also in a
     # workspace that is built with -fno-exceptions.
     "-fexceptions",
+]
+
+_WARNINGS = [
     "-Wall",
     "-Wextra",
     "-Wextra-semi",
@@ -19,7 +22,7 @@ _COPTS = [
 ]
 
 # googletest's macros cause these two warnings.
-_TEST_COPTS = _COPTS + [
+_TEST_WARNINGS = _WARNINGS + [
     "-Wno-shadow",
     "-Wno-unused-parameter",
 ]
@@ -34,12 +37,19 @@ COMMON_DEPS = [
 
 _FEATURES = ["layering_check"]
 
+def _copts(testonly):
+    # A consumer chooses its own warnings. Ours would also apply to the headers
+    # of its libraries.
+    if native.repository_name() != "@":
+        return _COPTS
+    return _COPTS + (_TEST_WARNINGS if testonly else _WARNINGS)
+
 def cc_library(name, srcs = [], testonly = False, deps = [], **kwargs):
     _library(
         name = name,
         srcs = joined(name, srcs),
         testonly = testonly,
-        copts = _TEST_COPTS if testonly else _COPTS,
+        copts = _copts(testonly),
         features = _FEATURES,
         deps = COMMON_DEPS + deps,
         **kwargs
@@ -50,7 +60,7 @@ def cc_binary(name, srcs = [], testonly = False, deps = [], **kwargs):
         name = name,
         srcs = joined(name, srcs),
         testonly = testonly,
-        copts = _TEST_COPTS if testonly else _COPTS,
+        copts = _copts(testonly),
         features = _FEATURES,
         deps = COMMON_DEPS + deps,
         **kwargs
@@ -77,7 +87,7 @@ def cc_test(
         name = name,
         size = size,
         srcs = joined(name, srcs or [name + ".cc"]),
-        copts = _TEST_COPTS,
+        copts = _copts(testonly = True),
         features = _FEATURES,
         deps = COMMON_DEPS + deps + ([main] if main else []) + select({
             "//bazel:is_tsan": ["//bazel:tsan_suppressions"],

@@ -119,6 +119,7 @@ bool Mailbox::Put(const codec::MessageView& message,
 
 bool Mailbox::PutLastOf(const Mailbox& other) {
   room_->mutex.AssertHeld();
+  other.room_->mutex.AssertHeld();  // the same room
   const codec::OutgoingMessages& theirs = other.parcels_.back().messages;
   const uint64_t to = member().value();
   if (parcels_.empty() || parcels_.back().lane != Lane::kMsgApp ||

@@ -210,17 +210,17 @@ std::vector<std::string> Certificate::extended_key_usages() const {
 
 std::string Certificate::key_type() const {
   const ScopedOpensslErrors errors;
-  const EVP_PKEY* const key = X509_get0_pubkey(get());
+  const OpensslPtr<EVP_PKEY> key(X509_get_pubkey(get()));
   if (key == nullptr) return "unknown";
-  switch (EVP_PKEY_id(key)) {
+  switch (EVP_PKEY_id(key.get())) {
     case EVP_PKEY_EC:
       return absl::StrCat("ECDSA ", NameOfCurve(get()));
     case EVP_PKEY_RSA:
-      return absl::StrCat("RSA ", EVP_PKEY_bits(key));
+      return absl::StrCat("RSA ", EVP_PKEY_bits(key.get()));
     case EVP_PKEY_ED25519:
       return "Ed25519";
     default:
-      return OBJ_nid2sn(EVP_PKEY_id(key));
+      return OBJ_nid2sn(EVP_PKEY_id(key.get()));
   }
 }
 

@@ -221,7 +221,8 @@ Verdict CheckKey(const X509* x509) {
   } else if (algorithm != NID_ED25519) {
     return {};  // Go reads the certificate, but cannot use its key.
   }
-  if (X509_get0_pubkey(x509) != nullptr) return {};
+  const OpensslPtr<EVP_PKEY> key(X509_PUBKEY_get(X509_get_X509_PUBKEY(x509)));
+  if (key != nullptr) return {};
   return {Rule::kMalformed, "its public key cannot be read"};
 }
 

@@ -25,7 +25,7 @@ std::string HostOf(const event::SocketAddress& address) {
 bool IsWildcard(absl::string_view name) { return absl::StartsWith(name, "*."); }
 
 // Here etcd lets a wildcard match several labels, unlike in a handshake.
-bool Fits(absl::string_view name, absl::string_view pattern) {
+bool NameFits(absl::string_view name, absl::string_view pattern) {
   if (!IsWildcard(pattern)) return name == pattern;
   return absl::EndsWith(name, pattern.substr(1));
 }
@@ -70,7 +70,7 @@ ClientAddressCheck::ClientAddressCheck(event::EventLoop& loop,
 void ClientAddressCheck::OnClientNames(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     for (const std::string& pattern : dns_names_) {
-      if (Fits(name, pattern)) return Finish({});
+      if (NameFits(name, pattern)) return Finish({});
     }
   }
   ResolveNextName();

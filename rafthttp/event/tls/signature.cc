@@ -89,8 +89,8 @@ Verdict CheckSignature(const Certificate& certificate,
                          ", which etcd does not accept")};
   }
   const ScopedOpensslErrors errors;
-  EVP_PKEY* const key = X509_get0_pubkey(issuer.get());
-  if (key == nullptr || X509_verify(certificate.get(), key) != 1) {
+  const OpensslPtr<EVP_PKEY> key(X509_get_pubkey(issuer.get()));
+  if (key == nullptr || X509_verify(certificate.get(), key.get()) != 1) {
     return {Rule::kUnknownAuthority,
             absl::StrCat(certificate.subject(), " is not signed by the key of ",
                          issuer.subject(),
@@ -101,10 +101,11 @@ Verdict CheckSignature(const Certificate& certificate,
 
 Verdict CheckKeySize(const Certificate& certificate) {
   const ScopedOpensslErrors errors;
-  const EVP_PKEY* const key = X509_get0_pubkey(certificate.get());
-  if (key == nullptr || EVP_PKEY_id(key) != EVP_PKEY_RSA) return {};
-  const int bits = EVP_PKEY_bits(key);
-  if (bits >= kRsaBitsMin && bits <= kRsaBitsMax && HasShortExponent(key)) {
+  const OpensslPtr<EVP_PKEY> key(X509_get_pubkey(certificate.get()));
+  if (key == nullptr || EVP_PKEY_id(key.get()) != EVP_PKEY_RSA) return {};
+  const int bits = EVP_PKEY_bits(key.get());
+  if (bits >= kRsaBitsMin && bits <= kRsaBitsMax &&
+      HasShortExponent(key.get())) {
     return {};
   }
   return {Rule::kUnsupportedKey,

@@ -290,7 +290,8 @@ TlsSession TlsEngine::Describe() const {
   session.is_certificate_asked = is_certificate_asked_;
   const STACK_OF(X509_NAME)* const names =
       is_server_ ? nullptr : SSL_get_client_CA_list(ssl_.get());
-  for (int i = 0; names != nullptr && i < sk_X509_NAME_num(names); ++i) {
+  for (int i = 0;
+       names != nullptr && i < static_cast<int>(sk_X509_NAME_num(names)); ++i) {
     session.accepted_authorities.push_back(
         NameText(sk_X509_NAME_value(names, i)));
   }
