@@ -188,9 +188,10 @@ class Maker {
              {"tlsfeature", "status_request"},
          }) {
       CertificateSpec spec = {.extended_key_usages = "", .has_key_ids = false};
-      const auto add = [&](const char* kind, const std::string& content) {
-        spec.extensions = {{name, content}};
-        Add(absl::StrCat(kind, " ", name), spec);
+      const auto add = [&, extension = name](const char* kind,
+                                             const std::string& content) {
+        spec.extensions = {{extension, content}};
+        Add(absl::StrCat(kind, " ", extension), spec);
       };
       add("plain", value);
       add("critical", absl::StrCat("critical,", value));

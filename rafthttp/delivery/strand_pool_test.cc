@@ -118,10 +118,10 @@ TEST(StrandPoolTest, StrandsMayWaitForEachOther) {
   // Often the second strand is ready before a thread has taken the first. That
   // thread must then call another one.
   for (int i = 0; i < 100; ++i) {
+    TestLatch both(2);  // outlives the threads
     StrandPool pool({});
     const auto first = pool.NewStrand();
     const auto second = pool.NewStrand();
-    TestLatch both(2);
     first->Run([&both] { both.arrive_and_wait(); });
     second->Run([&both] { both.arrive_and_wait(); });
     both.wait();
