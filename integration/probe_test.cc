@@ -149,17 +149,19 @@ TEST_P(ProbeTest, ShowsEachAppendAndItsAnswerThroughTwoLeaderKills) {
     EXPECT_TRUE(replication.AwaitStarts(kill + 1));
     PutMany(100);
   }
+  Put("last", "value");
   std::map<std::string, std::vector<uint64_t>> logs;
   for (size_t i = 0; i < cluster().size(); ++i) {
     std::vector<uint64_t>& log = logs[IdOf(i)];
-    const auto tail =
-        RunCtl({"tail", "--data-dir", cluster().data_folder(i), "--from-start",
-                "--duration", "2s", "-w", "json", "--entries", "raw"});
+    const auto tail = RunCtl({"tail", "--data-dir", cluster().data_folder(i),
+                              "--from-start", "-w", "json"});
     while (const auto record = ReadRecord(*tail, kPatience)) {
       if (!record->contains("entries")) continue;
       for (const json& entry : (*record)["entries"]) {
         log.push_back(IndexOf(entry));
       }
+      const std::vector<std::string> keys = KeysPut(*record);
+      if (std::count(keys.begin(), keys.end(), "last") > 0) break;
     }
     EXPECT_GT(log.size(), 500);
     EXPECT_TRUE(replication.AwaitAnswer(IdOf(i), log.back())) << log.back();

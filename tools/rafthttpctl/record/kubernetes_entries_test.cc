@@ -94,7 +94,7 @@ TEST(KubernetesEntriesTest, OldRecordingsHidePasswordsToo) {
   RecordOptions options;
   options.shows_objects = true;
   Json record = {{"v", 1}, {"type", "MsgApp"}};
-  record["entries"] = {EntryJson(Write(1, Secret(), 0), options)};
+  record["entries"] = Json::array({EntryJson(Write(1, Secret(), 0), options)});
   ASSERT_THAT(ToLine(record), HasSubstr(kPassword));
   const auto shown = DecodeAgain(record, options);
   ASSERT_TRUE(shown.ok());
