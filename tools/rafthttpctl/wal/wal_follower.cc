@@ -222,6 +222,13 @@ absl::StatusOr<std::optional<WalReader::Record>> WalFollower::Next() {
       return absl::NotFoundError(
           absl::StrCat(Shown(path_), " was deleted while it was read"));
     }
+    // A running member may have written since we filled the buffer, and this
+    // caller will not ask again.
+    if (!record.ok() && is_final_ && is_in_use() &&
+        ++failures_ < kFailuresMax) {
+      ForgetBuffer();
+      continue;
+    }
     if (!record.ok() && IsDamaged(record.status())) {
       is_lost_ = true;
       return Failure(absl::IsOutOfRange(record.status())
@@ -301,7 +308,7 @@ bool WalFollower::IsThere() const {
 }
 
 bool WalFollower::IsDamaged(const absl::Status& failure) {
-  if (is_final_) return true;
+  if (is_final_ && !is_in_use()) return true;
   if (++failures_ < kFailuresMax) return false;
   // The member writes from front to back. If a record follows, this one was
   // complete.

@@ -227,6 +227,20 @@ TEST(WalFollowerTest, SaysThatTheLastRecordIsIncomplete) {
               ElementsAre("a", HasSubstr("the record is cut")));
 }
 
+// report reads the log of a running member once, to its end.
+TEST(WalFollowerTest, ARecordThatIsBeingWrittenIsNoDamage) {
+  TestLog log("being written");
+  const TestLock lock(log.file());
+  const std::string frame = log.Frame(Type::kEntry, std::string(100, 'b'));
+  log.Write(frame.substr(0, 20));
+  const auto follower =
+      Open(log.folder(), /*from_start=*/true, /*is_final=*/true);
+  ASSERT_TRUE(follower->Next().ok());  // fills the buffer
+  log.Write(frame.substr(20));
+  log.Write(log.Frame(Type::kEntry, std::string(100, 'c')).substr(0, 20));
+  EXPECT_THAT(Read(*follower), ElementsAre(std::string(100, 'b')));
+}
+
 TEST(WalFollowerTest, SaysThatTheLogIsDeleted) {
   TestLog log("gone");
   log.Add("a");
